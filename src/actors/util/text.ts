@@ -15,6 +15,11 @@ export function pluralize(number: number, one: string, many = `${one}s`): string
   return `${number} ${number === 1 ? one : many}`;
 }
 
+/** Formats a number of CPU cores, such as `2 cores` or `0.33 cores`. */
+export function formatCores(cores: number): string {
+  return pluralize(Number(cores.toFixed(2)), "core");
+}
+
 /** Rounds to whole milliseconds, such as `250 ms`, except for durations below 1 ms. */
 export function formatMs(ms: number): string {
   return `${ms < 1 ? ms : Math.round(ms)} ms`;

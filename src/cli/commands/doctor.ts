@@ -2,15 +2,16 @@
 
 import { accessSync, constants, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
-import { availableParallelism, freemem, tmpdir, totalmem } from "node:os";
+import { freemem, tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { Worker } from "node:worker_threads";
 import { PRIVATE_FOLDER } from "../../actors/disk.ts";
-import { pluralize } from "../../actors/util/text.ts";
+import { formatCores, pluralize } from "../../actors/util/text.ts";
 import { formatBytes } from "../../actors/util/units.ts";
 import { PROFILES } from "../../distributed/election/mod.ts";
 import { RUNTIME } from "../../actors/runtime/core/platform.ts";
+import { machineLimits } from "../../actors/runtime/threads/machine_limits.ts";
 import {
   controlFolder,
   ensurePrivateFolder,
@@ -91,11 +92,9 @@ export function checkRuntime(
 
 /** Warns if the free memory is too low for 16 worker threads. */
 function checkMemory(): Finding {
-  const cores = availableParallelism();
-  const free = freemem();
-  const found = `${pluralize(cores, "core")}, ${formatBytes(free)} of ${
-    formatBytes(totalmem())
-  } free`;
+  const { cores, memoryBytes } = machineLimits();
+  const free = Math.min(freemem(), Math.max(0, memoryBytes - process.memoryUsage.rss()));
+  const found = `${formatCores(cores)}, ${formatBytes(free)} of ${formatBytes(memoryBytes)} free`;
   const peers = Math.floor(free / BYTES_PER_THREAD);
   return free > 16 * BYTES_PER_THREAD ? { what: "machine", state: "ok", found } : {
     what: "machine",

@@ -1,16 +1,10 @@
 // Warns of a scenario that needs more memory than this machine has.
 
-import { RUNTIME } from "../../actors/runtime/core/platform.ts";
+import { machineLimits } from "../../actors/runtime/threads/machine_limits.ts";
 import { formatBytes } from "../../actors/util/units.ts";
 import type { Mode } from "../../lab/results/run_result.ts";
 import type { Problem } from "../../lab/scenario/problem.ts";
 import type { Schedule } from "../../lab/scenario/schedule.ts";
-
-declare const Deno: {
-  readonly permissions: {
-    querySync(permission: { name: "sys"; kind: string }): { readonly state: string };
-  };
-};
 
 /**
  * The estimate is rough, and the machine may swap, so the scenario is not rejected.
@@ -23,9 +17,7 @@ export async function warnOfMemory(
   mode: Mode = "sim",
   parallel: number = 1,
 ): Promise<Problem[]> {
-  if (!mayReadMemorySize()) return [];
   const { estimateMemory } = await import("../../lab/run/cluster/memory_estimate.ts");
-  const { machineLimits } = await import("../../lab/jobs/machine_limits.ts");
   const [needed, available] = [estimateMemory(schedule, mode), machineLimits().memoryBytes];
   if (needed * parallel <= available) return [];
   const remedy = needed <= available
@@ -34,10 +26,4 @@ export async function warnOfMemory(
   const message = `each run needs about ${formatBytes(needed)} of memory with its downloads, but ` +
     `this machine has ${formatBytes(available)}. ${remedy}.`;
   return [{ file, line: 0, column: 0, message, text: "", length: 0 }];
-}
-
-/** The command must not need an additional permission only to print a warning. */
-function mayReadMemorySize(): boolean {
-  return RUNTIME === "node" ||
-    Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" }).state === "granted";
 }

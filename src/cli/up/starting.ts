@@ -1,6 +1,6 @@
 // What `troupe up` shows while a cluster starts: its choice of profile, its progress and the header.
 
-import { availableParallelism } from "node:os";
+import { machineLimits } from "../../actors/runtime/threads/machine_limits.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import type { SystemEvent } from "../../actors/mod.ts";
 import type { Cluster } from "../../p2p/cluster/api.ts";
@@ -93,7 +93,7 @@ export function formatStartupHeader(
       `attach  ${called} attach ${at}${console ? "" : `        stop  ${called} down ${name}`}`,
     );
   }
-  const warning = checkElectionCapacity(toTimerSettings(options), availableParallelism());
+  const warning = checkElectionCapacity(toTimerSettings(options), machineLimits().cores);
   if (warning !== undefined) lines.push(style.yellow(warning));
   if (terminal) {
     lines.push(
@@ -105,7 +105,7 @@ export function formatStartupHeader(
 
 /** Adds the profile `scaled`, with a notice, if the cluster needs it on this machine. */
 export function chooseProfile(options: UpOptions, { io, quiet }: CommandContext): UpOptions {
-  const cores = availableParallelism();
+  const { cores } = machineLimits();
   if (!needsScaledProfile(toTimerSettings(options), cores)) return options;
   if (!quiet) io.stderr.write(`${describeScaledChoice(options.peers, cores, "command")}\n`);
   return { ...options, profile: "scaled" };

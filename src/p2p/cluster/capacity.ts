@@ -1,6 +1,6 @@
 // Decides which election timers suit a number of peers on a machine, and words the advice.
 
-import { pluralize } from "../../actors/util/text.ts";
+import { formatCores, pluralize } from "../../actors/util/text.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
 import type { ClusterSettings } from "./api.ts";
 import { DEFAULT_PEERS } from "./targets.ts";
@@ -71,5 +71,5 @@ function formatProfileOption(profile: string, audience: Audience): string {
 }
 
 function describeLoad(peers: number, cores: number): string {
-  return `${pluralize(peers, "peer")} on ${pluralize(cores, "core")}`;
+  return `${pluralize(peers, "peer")} on ${formatCores(cores)}`;
 }

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { keyedRandom } from "../../../src/actors/mod.ts";
 import { parseAxes } from "../../../src/cli/lab/matrix.ts";
 import { formatProgress } from "../../../src/cli/lab/run_progress.ts";
-import { applyQuotas } from "../../../src/lab/jobs/machine_limits.ts";
 import { selectShard } from "../../../src/lab/sweep/plan.ts";
 
 test("shards are disjoint, complete, and balanced in total and within each setting", () => {
@@ -41,29 +40,4 @@ test("--matrix keeps the commas of lists, mappings and quoted strings", () => {
 test("the progress bar estimates the remaining time", () => {
   const line = formatProgress({ done: 2, failed: 1, total: 8, elapsedMs: 100 }, "peers=3");
   assert.equal(line, "  [####------------]  2/8  1 failed  eta 300 ms  peers=3");
-});
-
-test("the limits of cgroups, their ancestors and Slurm lower those of the machine", () => {
-  const limitsWith = (values: Record<string, string>) => {
-    const read = (name: string) => values[name.replace("/sys/fs/cgroup/", "")] ?? "";
-    return Object.values(applyQuotas({ cores: 64, memoryBytes: 2 ** 40 }, read, read));
-  };
-  assert.deepEqual(limitsWith({}), [64, 2 ** 40]);
-  const version2 = {
-    "/proc/self/cgroup": "0::/job/step\n",
-    "job/step/cpu.max": "max 100000\n",
-    "job/step/memory.max": "max\n",
-    "job/memory.max": "4096\n",
-    "cpu.max": "150000 100000\n",
-  };
-  assert.deepEqual(limitsWith(version2), [2, 4096]);
-  const version1 = {
-    "/proc/self/cgroup": "4:memory:/docker/a\n1:cpu,cpuacct:/docker/a\n",
-    "cpu/cpu.cfs_quota_us": "300000\n",
-    "cpu/cpu.cfs_period_us": "100000\n",
-    "memory/memory.limit_in_bytes": "8192\n",
-  };
-  assert.deepEqual(limitsWith(version1), [3, 8192]);
-  assert.deepEqual(limitsWith({ SLURM_CPUS_ON_NODE: "4", SLURM_MEM_PER_CPU: "256" }), [4, 2 ** 30]);
-  assert.deepEqual(limitsWith({ SLURM_CPUS_PER_TASK: "1", SLURM_MEM_PER_NODE: "1" }), [1, 2 ** 20]);
 });

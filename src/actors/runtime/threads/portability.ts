@@ -10,7 +10,7 @@ import { MessageChannel } from "node:worker_threads";
 import { heapState, IS_BUN, RUNTIME } from "../core/platform.ts";
 import { NODE_FLAGS } from "./worker_flags.ts";
 
-/** The number of threads that can run in parallel. */
+/** The default size of a pool. Unlike `machineLimits()`, it may ignore a container's CPU quota. */
 export const CORES: number = availableParallelism();
 
 /**
@@ -88,12 +88,21 @@ export function workerEntry(url: URL): URL {
   return new URL(`data:text/javascript,${encodeURIComponent(code)}`);
 }
 
+type DenoPermission =
+  | { readonly name: "env"; readonly variable?: string }
+  | { readonly name: "read"; readonly path: string }
+  | { readonly name: "sys"; readonly kind: string };
+
+/** Returns whether Deno grants `permission` without a prompt. Always true on Node. */
+export function isPermitted(permission: DenoPermission): boolean {
+  return RUNTIME === "node" || Deno.permissions.querySync(permission).state === "granted";
+}
+
 /** Returns `process.env` as JSON, or undefined if Deno's permissions do not allow reading it. */
 export function environmentSnapshot(): string | undefined {
-  const isAllowed = RUNTIME === "node" ||
-    Deno.permissions.querySync({ name: "env" }).state === "granted";
+  if (!isPermitted({ name: "env" })) return undefined;
   // Deno lists the variables in a different order each time.
-  return isAllowed ? JSON.stringify(Object.entries(process.env).sort()) : undefined;
+  return JSON.stringify(Object.entries(process.env).sort());
 }
 
 /**
@@ -218,7 +227,7 @@ interface DenoWatcher
 
 declare const Deno: {
   watchFs(path: string, options: { recursive: boolean }): DenoWatcher;
-  readonly permissions: { querySync(permission: { name: "env" }): { readonly state: string } };
+  readonly permissions: { querySync(permission: DenoPermission): { readonly state: string } };
 };
 
 /** How long to wait before checking whether a removed folder has been recreated. */

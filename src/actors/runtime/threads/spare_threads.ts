@@ -4,11 +4,12 @@ import { clearTimeout, setTimeout } from "node:timers";
 import { isDeepStrictEqual } from "node:util";
 import type { Worker } from "node:worker_threads";
 import type { ThreadNeeds } from "../../definition.ts";
-import { CORES, environmentSnapshot } from "./portability.ts";
+import { countParallelJobs } from "./machine_limits.ts";
+import { environmentSnapshot } from "./portability.ts";
 import { preloadableModule, startWorker } from "./start_worker.ts";
 
 /** More threads that start at once would only slow each other down. */
-const MAX_PRESTARTED_THREADS = 2 * CORES;
+const MAX_PRESTARTED_THREADS_PER_CORE = 2;
 
 /** A spare thread waits after an exit, so that it does not compete with the recovery of others. */
 const SPARE_START_DELAY_MS = 250;
@@ -97,10 +98,9 @@ export class SpareThreads {
 
   /** Starts the threads that were passed to {@linkcode expect}, up to the limit on idle threads. */
   #startAhead(): void {
-    while (this.#waiting.length < MAX_PRESTARTED_THREADS && !this.#closed) {
-      const needs = this.#expected.shift();
-      if (needs === undefined) return;
-      this.#add(needs, false);
+    while (this.#expected.length > 0 && !this.#closed) {
+      if (this.#waiting.length >= MAX_PRESTARTED_THREADS_PER_CORE * countParallelJobs()) return;
+      this.#add(this.#expected.shift()!, false);
     }
   }
 

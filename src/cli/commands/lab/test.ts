@@ -2,10 +2,10 @@
 
 import { readFile, stat } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { RUNTIME } from "../../../actors/runtime/mod.ts";
+import { countParallelJobs } from "../../../actors/runtime/threads/machine_limits.ts";
 import { loadsTypeScript } from "../../../lab/code/load_scenario.ts";
 import { checkCoverage, describeCoverage } from "../../../actors/simulation/search/coverage.ts";
 import { formatOrderings } from "../../../actors/simulation/search/seeds.ts";
@@ -69,8 +69,7 @@ export const test: CliCommand = {
 async function runTest(options: TestOptions, context: CommandContext): Promise<number> {
   const { io, json, signal, out, quiet } = context;
   const file = context.args[0]!;
-  const { seeds = Infinity, jobs = availableParallelism(), seed: from = Date.now() % 1e9 } =
-    options;
+  const { seeds = Infinity, jobs = countParallelJobs(), seed: from = Date.now() % 1e9 } = options;
   const command = await buildTestCommand(resolve(io.cwd, file));
   const began = performance.now();
   using region = createProgressRegion({ io, quiet });

@@ -3,9 +3,12 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
 import process from "node:process";
+import { isPermitted } from "./portability.ts";
 
 export interface MachineLimits {
+  /** A CPU quota can make this a fraction, such as 0.5. */
   readonly cores: number;
+  /** `Infinity` if Deno's permissions hide the size of the memory. */
   readonly memoryBytes: number;
 }
 
@@ -16,21 +19,30 @@ const MIB = 2 ** 20;
 
 let limits: MachineLimits | undefined;
 
+/** Needs no permission. Ignores a limit that the process is not allowed to read. */
 export function machineLimits(): MachineLimits {
   return limits ??= applyQuotas(
-    {
-      cores: availableParallelism(),
-      memoryBytes: lowestLimit([totalmem(), process.constrainedMemory?.() ?? 0]),
-    },
-    (path) => readIfPermitted(() => readFileSync(path, "utf8")),
-    (name) => readIfPermitted(() => process.env[name]),
+    { cores: availableParallelism(), memoryBytes: readMemorySize() },
+    readFile,
+    (variable) => isPermitted({ name: "env", variable }) ? process.env[variable] ?? "" : "",
   );
 }
 
-function readIfPermitted(read: () => string | undefined): string {
+/** Returns how many threads or processes it takes to use all of the CPU time. */
+export function countParallelJobs(): number {
+  return Math.ceil(machineLimits().cores);
+}
+
+function readMemorySize(): number {
+  if (!isPermitted({ name: "sys", kind: "systemMemoryInfo" })) return Infinity;
+  return lowestLimit([totalmem(), process.constrainedMemory?.() ?? 0]);
+}
+
+function readFile(path: string): string {
   try {
-    return read() ?? "";
+    return isPermitted({ name: "read", path }) ? readFileSync(path, "utf8") : "";
   } catch {
+    // The file is missing or protected. Deno opens `/proc` and `/sys` only with `--allow-all`.
     return "";
   }
 }
@@ -49,11 +61,12 @@ export function applyQuotas(machine: MachineLimits, file: Lookup, variable: Look
   });
   const memoryQuotas = listCgroups("memory", file).flatMap((folder) => [
     Number(file(`${folder}/memory.max`)),
+    Number(file(`${folder}/memory.high`)),
     Number(file(`${folder}/memory.limit_in_bytes`)),
   ]);
   const slurmCores = Number(variable("SLURM_CPUS_PER_TASK") || variable("SLURM_CPUS_ON_NODE"));
   return {
-    cores: Math.ceil(lowestLimit([machine.cores, ...cpuQuotas, slurmCores])),
+    cores: lowestLimit([machine.cores, ...cpuQuotas, slurmCores]),
     memoryBytes: lowestLimit([
       machine.memoryBytes,
       ...memoryQuotas,
