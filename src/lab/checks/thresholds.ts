@@ -67,6 +67,18 @@ export function evaluateStatistic(
   };
 }
 
+/** Returns the run that lies farthest beyond a threshold, or undefined if no single run misses it. */
+export function findFarthestMiss<Run extends CheckedRun>(
+  runs: readonly Run[],
+  planned: PlannedCheck,
+): Run | undefined {
+  const misses = runs.flatMap((run) => {
+    const { verdict, measured = 0, limit = 0 } = evaluateStatistic([run], planned);
+    return verdict === "fail" ? [{ run, by: Math.abs(measured - limit) }] : [];
+  });
+  return misses.sort((a, b) => b.by - a.by)[0]?.run;
+}
+
 function describeRuns(stat: Stat, runs: readonly MeasuredRun[]): string {
   const measured = measureStat(stat, runs);
   const evidence = describeEvidence(measured, runs.length);

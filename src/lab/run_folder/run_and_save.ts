@@ -8,7 +8,7 @@ import { RunWorkers } from "../run/run_workers.ts";
 import { SeedQueue } from "../run/seed_queue.ts";
 import { runWithTrace } from "../run/trace_file.ts";
 import type { Schedule } from "../scenario/mod.ts";
-import { findWorstSeed, summarise, type Summary } from "../statistics/mod.ts";
+import { summarise, type Summary } from "../statistics/mod.ts";
 import type { MatrixMembership, Shard, VerdictFile } from "./layout.ts";
 import {
   deferThresholds,
@@ -16,6 +16,7 @@ import {
   overallVerdict,
   scheduleForEachRun,
 } from "./overall.ts";
+import { findSeedToInspect } from "./seed_to_inspect.ts";
 import type { RunFolderWriter } from "./write.ts";
 
 /** Finished runs that take the place of new runs. */
@@ -109,7 +110,7 @@ export async function runAndSave(
   const outcome = judgeRuns(runner.schedule, results, totalRuns, options);
   writer.finish(outcome.verdict, outcome.summary);
   // The remaining traces come last, so that a forced exit loses nothing else.
-  const worst = chooseTracedSeed(results);
+  const worst = chooseTracedSeed(runner.schedule, results);
   if (tracesAll) {
     for (const { seed } of results) await runner.copyReusedTrace(seed);
   } else if (trace && worst !== undefined && seeds.length === totalRuns) {
@@ -120,8 +121,11 @@ export async function runAndSave(
 }
 
 /** Returns the seed whose trace a simulation saves. `results` must be in seed order. */
-export function chooseTracedSeed(results: readonly RunResult[]): string | undefined {
-  return findWorstSeed(results) ?? results[0]?.seed;
+export function chooseTracedSeed(
+  schedule: Schedule,
+  results: readonly RunResult[],
+): string | undefined {
+  return findSeedToInspect(schedule, results) ?? results[0]?.seed;
 }
 
 function judgeRuns(
@@ -133,7 +137,8 @@ function judgeRuns(
   const { writer, seeds, mode, time, file, again, matrix, shard, called = writer.id } = options;
   const isPartial = seeds.length < totalRuns;
   const thresholds = isPartial ? deferThresholds(schedule) : evaluateThresholds(schedule, results);
-  const seed = chooseTracedSeed(results) ?? seeds[0];
+  const worst = findSeedToInspect(schedule, results);
+  const seed = worst ?? results[0]?.seed ?? seeds[0];
   const reused = results.filter(({ seed }) => options.reused?.results.has(seed)).length;
   const verdict: VerdictFile = {
     v: 1,
@@ -155,7 +160,12 @@ function judgeRuns(
   const notes = isPartial
     ? [`This shard has only ${seeds.length} of the ${totalRuns} runs.`, ...summary.notes]
     : summary.notes;
-  return { verdict, results, summary: { ...summary, notes }, schedule };
+  return {
+    verdict,
+    results,
+    summary: { ...summary, ...(worst !== undefined && { worst }), notes },
+    schedule,
+  };
 }
 
 /** Performs the single runs of {@linkcode runAndSave}, and saves their traces. */

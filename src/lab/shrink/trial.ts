@@ -1,7 +1,7 @@
 // Tests whether a candidate schedule still reproduces the failure that is being shrunk.
 
 import { formatCheckName } from "../checks/evaluate.ts";
-import { evaluateStatistic } from "../checks/thresholds.ts";
+import { findFarthestMiss } from "../checks/thresholds.ts";
 import type { CheckResult, RunResult } from "../results/run_result.ts";
 import { runSchedule } from "../run/mod.ts";
 import type { Schedule } from "../scenario/schedule.ts";
@@ -77,17 +77,8 @@ export function findWorstThresholdMiss(
   for (const planned of checks) {
     const name = formatCheckName(planned);
     if (planned.check !== "stat" || (check !== undefined && check !== name)) continue;
-    const missed = results.flatMap((result) => {
-      const { verdict, measured = 0, limit = 0, culprit = name } = evaluateStatistic(
-        [result],
-        planned,
-      );
-      return verdict === "fail" ? [{ result, by: Math.abs(measured - limit), culprit }] : [];
-    });
-    const [worst] = missed.sort((a, b) => b.by - a.by);
-    if (worst !== undefined) {
-      return { result: worst.result, culprit: { check: name, id: worst.culprit } };
-    }
+    const result = findFarthestMiss(results, planned);
+    if (result !== undefined) return { result, culprit: { check: name, id: planned.stat ?? name } };
   }
   return undefined;
 }

@@ -115,7 +115,7 @@ export class Reuse implements AsyncDisposable {
     const { seeds, allSeeds, schedule: { name } } = setting;
     const { results, sources, reasons, conflict } = await findSavedResults(setting, saved);
     for (const reason of reasons) this.#reject(setting, reason);
-    const tracedSeed = chooseTracedSeed(results);
+    const tracedSeed = chooseTracedSeed(setting.schedule, results);
     const sample = results.find(({ seed }) => seed === tracedSeed);
     if (sample === undefined) return;
     const tracePath = this.#options.trace && seeds.length === allSeeds.length

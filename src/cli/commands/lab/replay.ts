@@ -32,7 +32,7 @@ export const replay: CliCommand = {
     addRunArgument(command)
       .option(
         "--seed <seed>",
-        "seed to replay (default: the first failed seed, or the slowest seed if none failed)",
+        "seed to replay (default: the first failed seed, else the seed farthest beyond a failed threshold, else the slowest seed)",
       )
       .option(
         "--until <time>",

@@ -6,8 +6,10 @@ import type { ReportInput, TracedRun } from "../../../lab/report/mod.ts";
 import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import type { RunFolder } from "../../../lab/run_folder/mod.ts";
 import { loadMatrix } from "../../../lab/run_folder/matrix.ts";
+import { chooseTracedSeed } from "../../../lab/run_folder/run_and_save.ts";
+import { findSeedBeyondThreshold } from "../../../lab/run_folder/seed_to_inspect.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
-import { writeYaml } from "../../../lab/scenario/mod.ts";
+import { type Schedule, writeYaml } from "../../../lab/scenario/mod.ts";
 import { countSamples, FAILOVER, findWorstSeed } from "../../../lab/statistics/mod.ts";
 import { createPathRemover } from "./local_paths.ts";
 import { loadPolicies } from "./policy_sources.ts";
@@ -75,7 +77,6 @@ async function loadReportInput(
     ...folders.sort((a, b) => a.length - b.length),
   ]);
   removePaths([schedule, results, verdict, matrix]);
-  const worst = findWorstSeed(results) ?? results[0]?.seed;
   const replay = verdict?.replay ?? `troupe replay ${folder.id}`;
   return {
     schedule: title === undefined ? schedule : { ...schedule, name: title },
@@ -86,7 +87,7 @@ async function loadReportInput(
       matrix: title === undefined ? matrix : { ...matrix, scenario: title },
       settings: verdict.matrix.settings,
     }),
-    traced: await loadTracedRuns(folder, results, worst, removePaths),
+    traced: await loadTracedRuns(folder, schedule, results, removePaths),
     sources: [
       { name: "Scenario", text: await writeYaml(schedule) },
       ...policies.flatMap(({ name, text }) => text ? { name: `Policy ${name}`, text } : []),
@@ -101,20 +102,21 @@ async function loadReportInput(
   };
 }
 
-/** Selects the saved traces to embed in the report, with the trace of the `worst` seed first. */
+/** Selects the saved traces to embed in the report, with the seed to inspect first. */
 async function loadTracedRuns(
   folder: RunFolder,
+  schedule: Schedule,
   results: readonly RunResult[],
-  worst: string | undefined,
   removePaths: (line: TraceLine) => TraceLine,
 ): Promise<TracedRun[]> {
+  const worst = chooseTracedSeed(schedule, results);
   const kept = await folder.tracedSeeds();
   const seeds = [...kept].sort((a, b) => Number(b === worst) - Number(a === worst));
   const runs: TracedRun[] = [];
   for (const seed of seeds.slice(0, MAX_EMBEDDED_TRACES)) {
     const result = results.find((one) => one.seed === seed);
     if (result === undefined) continue;
-    const why = results.length === 1 ? "the run" : describeChoice(result, seed === worst);
+    const why = results.length === 1 ? "the run" : describeChoice(result, schedule, results);
     const lines = {
       *[Symbol.iterator]() {
         for (const line of folder.events(seed)) yield removePaths(line);
@@ -126,9 +128,16 @@ async function loadTracedRuns(
 }
 
 /** Says why one of several runs is shown. */
-function describeChoice({ stats, verdict }: RunResult, isWorst: boolean): string {
+function describeChoice(
+  { seed, stats, verdict }: RunResult,
+  schedule: Schedule,
+  results: readonly RunResult[],
+): string {
+  if (seed === findSeedBeyondThreshold(schedule, results)) {
+    return "the run farthest beyond a failed threshold";
+  }
   const hasFailover = countSamples(FAILOVER.samples({ stats })) > 0;
   if (verdict !== "fail" && !hasFailover) return "one of the runs";
-  if (!isWorst) return "another run";
+  if (seed !== findWorstSeed(results)) return "another run";
   return verdict === "pass" ? "the run with the longest failover" : "the run to inspect first";
 }

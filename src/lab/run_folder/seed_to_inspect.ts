@@ -1,0 +1,29 @@
+// Chooses the seed that the replay command names, and whose trace a simulation saves.
+
+import { evaluateStatistic, findFarthestMiss } from "../checks/thresholds.ts";
+import type { RunResult } from "../results/run_result.ts";
+import type { Schedule } from "../scenario/mod.ts";
+import { findWorstSeed } from "../statistics/mod.ts";
+
+/**
+ * Returns the first failed seed, or else the seed farthest beyond a failed threshold, or else the
+ * seed with the longest failover. `results` must be in seed order.
+ */
+export function findSeedToInspect(
+  schedule: Schedule,
+  results: readonly RunResult[],
+): string | undefined {
+  const hasFailedRun = results.some(({ verdict }) => verdict === "fail");
+  const beyond = hasFailedRun ? undefined : findSeedBeyondThreshold(schedule, results);
+  return beyond ?? findWorstSeed(results);
+}
+
+/** Considers only the thresholds that fail on the samples of all runs. */
+export function findSeedBeyondThreshold(
+  { checks }: Schedule,
+  results: readonly RunResult[],
+): string | undefined {
+  return checks
+    .filter((one) => one.check === "stat" && evaluateStatistic(results, one).verdict === "fail")
+    .flatMap((failed) => findFarthestMiss(results, failed) ?? [])[0]?.seed;
+}
