@@ -7,7 +7,7 @@ const CLIENT_LAYERS = ["src/p2p/sharing", "src/p2p/peer"];
 
 /** The files in src/actors/ that those layers may import: the core's facade and general helpers. */
 const CLIENT_IMPORTS =
-  /^src\/actors\/(mod|clock|disk|replace_file|validate|codec\/error_codec|runtime\/core\/import_module|util\/\w+)\.ts$/;
+  /^src\/actors\/(mod|backoff|clock|disk|replace_file|validate|codec\/error_codec|runtime\/core\/import_module|util\/\w+)\.ts$/;
 
 /** The folders of the actor core on which `node/` builds. They share its layer and its bundle. */
 const BELOW_NODE = /^src\/actors\/(cell|codec|refs)\//;
@@ -46,6 +46,9 @@ export function* checkLayering(source) {
     if (layer === undefined) continue;
     if (BELOW_NODE.test(file) && target.startsWith("src/actors/node/")) {
       yield violation(node, `imports ${target}: cell/, codec/ and refs/ may not depend on node/`);
+    }
+    if (file.startsWith("src/p2p/peer/download/") && target.startsWith("src/p2p/peer/sync/")) {
+      yield violation(node, `imports ${target}: download/ may not depend on sync/`);
     }
     const other = findLayer(target);
     if (other === layer) continue;

@@ -13,7 +13,7 @@ import {
 } from "../../sharing/mod.ts";
 import { sameBytes } from "../../sharing/encodings.ts";
 import type { Found } from "../protocol.ts";
-import { provenanceOf } from "../sync/local_copy.ts";
+import { provenanceOf } from "./local_copy.ts";
 import type { DownloadContext } from "./download_context.ts";
 import type { Repairs } from "./repairs.ts";
 

@@ -132,6 +132,13 @@ export function selectAwaitedOwners(
   );
 }
 
+/** Returns the status text for a download that waits for other peers to scan these files. */
+export function describeWait(scanning: readonly Found[]): string {
+  const [{ name, owners = [] }] = scanning as readonly [Found];
+  const more = scanning.length > 1 ? ` and ${scanning.length - 1} more` : "";
+  return `waiting for ${name}${more}, which ${owners.join(", ")} is still scanning`;
+}
+
 /** Returns a phrase for an error message. */
 export function describeUnavailable({ is, found }: NameResolution): string {
   const owner = found.owners?.join(", ");

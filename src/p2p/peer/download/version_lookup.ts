@@ -6,11 +6,15 @@ import { NO_CONTENT, Semaphore } from "../../sharing/mod.ts";
 import { UnavailableError } from "../errors.ts";
 import type { DownloadRequest, Found } from "../protocol.ts";
 import type { TransferStatus } from "../reports.ts";
-import { describeWait } from "../sync/differences.ts";
 import { OWNER_HASHING_TIMEOUT_MS } from "./catch_up.ts";
 import { createAbortedError, type DownloadContext } from "./download_context.ts";
 import { type Requester, toTransferStatus } from "./file_transfer.ts";
-import { chooseVersion, type ChosenVersion, describeUnavailable } from "./resolve_version.ts";
+import {
+  chooseVersion,
+  type ChosenVersion,
+  describeUnavailable,
+  describeWait,
+} from "./resolve_version.ts";
 
 /** Thousands of lookups at once would delay election messages on both peers. */
 const MAX_CONCURRENT_LOOKUPS = 16;

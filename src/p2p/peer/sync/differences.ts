@@ -4,7 +4,7 @@ import { pluralize } from "../../../actors/util/text.ts";
 import type { Found } from "../protocol.ts";
 import type { Difference, DifferenceReason, FailedFile } from "../reports.ts";
 import { describeUnavailable } from "../download/resolve_version.ts";
-import type { LocalCopy } from "./local_copy.ts";
+import type { LocalCopy } from "../download/local_copy.ts";
 import { type KeepAction, WITHDRAWN } from "./plan.ts";
 
 /** For a failed download or deletion in a synced folder. It doubles with each failure. */
@@ -184,11 +184,4 @@ type Noun = "file" | "folder";
 /** A symlink counts as a file. */
 function nounFor(version: Found | undefined): Noun {
   return version?.kind === "folder" ? "folder" : "file";
-}
-
-/** Returns the status text for a download that waits for other peers to scan these files. */
-export function describeWait(scanning: readonly Found[]): string {
-  const [{ name, owners = [] }] = scanning as readonly [Found];
-  const more = scanning.length > 1 ? ` and ${scanning.length - 1} more` : "";
-  return `waiting for ${name}${more}, which ${owners.join(", ")} is still scanning`;
 }

@@ -16,7 +16,7 @@ import type { NewFile } from "../index/file_index.ts";
 import { matchesIndexEntry } from "../index/indexed_path.ts";
 import type { Found } from "../protocol.ts";
 import type { FolderChange } from "./local_changes.ts";
-import { hasMetadataOf, type LocalCopy, provenanceOf } from "./local_copy.ts";
+import { hasMetadataOf, type LocalCopy, provenanceOf } from "../download/local_copy.ts";
 
 /** The number of entries that the index records without yielding the thread. */
 const INDEX_BATCH_ENTRIES = 200;

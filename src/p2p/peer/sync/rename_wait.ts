@@ -4,7 +4,7 @@ import type { Origin, TimeSlicer } from "../../sharing/mod.ts";
 import type { SharedFiles } from "../index/shared_files.ts";
 import type { Found } from "../protocol.ts";
 import type { FolderView } from "./folder_view.ts";
-import { toLocalCopy } from "./local_copy.ts";
+import { toLocalCopy } from "../download/local_copy.ts";
 
 /**
  * An owner announces a large rename in many pages, with the new names first and the deletions last.

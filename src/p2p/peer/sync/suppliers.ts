@@ -3,7 +3,7 @@
 
 import { type Origin, parentFoldersOf, type Provenance } from "../../sharing/mod.ts";
 import type { Found } from "../protocol.ts";
-import type { LocalCopy } from "./local_copy.ts";
+import type { LocalCopy } from "../download/local_copy.ts";
 
 /** The sequence number of a copy that was taken over. Every version of its supplier is later. */
 export const TAKEN_OVER = 0;

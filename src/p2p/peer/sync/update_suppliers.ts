@@ -2,7 +2,7 @@
 
 import type { TimeSlicer } from "../../sharing/mod.ts";
 import type { SharedFiles } from "../index/shared_files.ts";
-import { type LocalCopy, toLocalCopy } from "./local_copy.ts";
+import { type LocalCopy, toLocalCopy } from "../download/local_copy.ts";
 import {
   followMove,
   planRestOfMoves,

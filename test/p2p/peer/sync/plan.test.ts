@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Found } from "../../../../src/p2p/peer/protocol.ts";
-import type { LocalCopy } from "../../../../src/p2p/peer/sync/local_copy.ts";
+import type { LocalCopy } from "../../../../src/p2p/peer/download/local_copy.ts";
 import { planNewFiles } from "../../../../src/p2p/peer/sync/new_files.ts";
 import {
   isSuperseded,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TrashedContents } from "../../../../src/p2p/peer/sync/trashed_contents.ts";
+import { TrashedContents } from "../../../../src/p2p/peer/download/trashed_contents.ts";
 import type { HeldFile } from "../../../../src/p2p/sharing/mod.ts";
 
 function trashedFile(fileId: string, path: string): HeldFile {

@@ -27,11 +27,11 @@ import {
   Trash,
   wasModified,
 } from "../../sharing/mod.ts";
-import type { Emit } from "../download/download_context.ts";
+import type { Emit } from "./download_context.ts";
 import type { Found } from "../protocol.ts";
 import type { SharedFiles } from "../index/shared_files.ts";
 import { DOWNLOAD_FOLDER_NUMBER } from "../index/shared_folders.ts";
-import type { ResolvedVersion } from "../download/resolve_version.ts";
+import type { ResolvedVersion } from "./resolve_version.ts";
 import {
   findPredecessor,
   findRounding,

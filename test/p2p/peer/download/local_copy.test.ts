@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findPredecessor } from "../../../../src/p2p/peer/sync/local_copy.ts";
+import { findPredecessor } from "../../../../src/p2p/peer/download/local_copy.ts";
 
 for (const state of ["edited", "unverified"]) {
   test(`an ${state} copy matches only its own content in a folder that has moved`, () => {

@@ -10,7 +10,7 @@ import {
   wasModified,
 } from "../../sharing/mod.ts";
 import type { Found } from "../protocol.ts";
-import type { ResolvedVersion } from "../download/resolve_version.ts";
+import type { ResolvedVersion } from "./resolve_version.ts";
 
 /** A file, folder or symlink that this peer has downloaded. */
 export interface LocalCopy {

@@ -1,23 +1,23 @@
 // Creates the parts that download files and folders, and lists, limits and cancels their work.
 
-import type { ActorContext } from "../../../actors/mod.ts";
-import type { DownloadPolicy } from "../../sharing/download/download_policy.ts";
-import { DiskReservation, RateLimit, Semaphore } from "../../sharing/mod.ts";
-import { DEFAULT_DOWNLOADS, type PeerArgs, type TransferLimits } from "../args.ts";
-import type { PeerDirectory } from "../directory.ts";
-import type { DownloadContext, Emit } from "./download_context.ts";
-import type { TrackerFinder } from "../tracker/tracker_finder.ts";
-import type { MessageTrace } from "../message_trace.ts";
-import { HolderClient } from "./holder_client.ts";
-import { FileTransfers } from "./file_transfers.ts";
-import type { TransferStatus } from "../reports.ts";
-import type { SharedFiles } from "../index/shared_files.ts";
-import { FolderTransfers } from "../sync/folder_transfers.ts";
-import { ReplicaStore } from "../sync/replica_store.ts";
-import { MountCheck } from "../sync/disk_notes.ts";
-import { SyncJobs } from "../sync/sync_jobs.ts";
-import { traceDownloads } from "../sync/untraced_downloads.ts";
-import { ignoreRefusal } from "../ignore_refusal.ts";
+import type { ActorContext } from "../../actors/mod.ts";
+import type { DownloadPolicy } from "../sharing/download/download_policy.ts";
+import { DiskReservation, RateLimit, Semaphore } from "../sharing/mod.ts";
+import { DEFAULT_DOWNLOADS, type PeerArgs, type TransferLimits } from "./args.ts";
+import type { PeerDirectory } from "./directory.ts";
+import type { DownloadContext, Emit } from "./download/download_context.ts";
+import type { TrackerFinder } from "./tracker/tracker_finder.ts";
+import type { MessageTrace } from "./message_trace.ts";
+import { HolderClient } from "./download/holder_client.ts";
+import { FileTransfers } from "./download/file_transfers.ts";
+import type { TransferStatus } from "./reports.ts";
+import type { SharedFiles } from "./index/shared_files.ts";
+import { FolderTransfers } from "./sync/folder_transfers.ts";
+import { ReplicaStore } from "./download/replica_store.ts";
+import { MountCheck } from "./sync/disk_notes.ts";
+import { SyncJobs } from "./sync/sync_jobs.ts";
+import { traceDownloads } from "./sync/untraced_downloads.ts";
+import { ignoreRefusal } from "./ignore_refusal.ts";
 
 /** Manages a peer's downloads. */
 export class Transfers {
