@@ -6,8 +6,9 @@ import type { Unit } from "../statistics/mod.ts";
 import { fitAxis } from "./axes.ts";
 import { formatQuantity } from "./display_units.ts";
 import { html, type Markup } from "./html.ts";
+import type { SeriesStyle, StyleOf } from "./palette.ts";
 import {
-  COLORS,
+  paintOf,
   type Panel,
   PANEL_PLOT,
   px,
@@ -43,19 +44,21 @@ export interface ShadedInterval {
 export function renderStepChart(
   series: readonly Series[],
   shades: readonly ShadedInterval[],
-  { title, end, yLabel, unit = "count" }: {
+  { title, end, yLabel, unit = "count", styleOf }: {
     readonly title: string;
     /** End of the time axis, in milliseconds. */
     readonly end: number;
     readonly yLabel: string;
     readonly unit?: Unit;
+    readonly styleOf: StyleOf;
   },
 ): Panel {
   const x = fitAxis([end], "ms", [x0, x1]);
   const top = largest(series.flatMap(({ points }) => points.map(([, value]) => value)));
   const y = fitAxis([top], unit, [y0, y1], { name: yLabel });
   const at = (ms: number): number => x.scale(Math.max(0, Math.min(ms, end)));
-  const keys = [...new Set(series.map(({ name, group = name }) => group))];
+  const keys = [...new Set(series.map(({ name, group = name }) => group))]
+    .map((name) => ({ name, style: styleOf(name) }));
   const areas = shades.filter(({ from }) => from < end).map(({ from, to, name }) =>
     html`
       <rect class="shade" fill="${FAULT_COLOR}" fill-opacity="0.15" x="${px(at(from))}" y="${y1}"
@@ -65,7 +68,7 @@ export function renderStepChart(
     `
   );
   const lines = series.map(({ name, group = name, points }) =>
-    withTooltip(name, renderLine(keys.indexOf(group), stepPath(points, end, at, y.scale)))
+    withTooltip(name, renderLine(styleOf(group), stepPath(points, end, at, y.scale)))
   );
   const csv = (): string[] =>
     formatLines(
@@ -97,23 +100,20 @@ function stepPath(
 
 const SPARKLINE_PX = { width: 96, height: 16 } as const;
 
-/**
- * Renders the area under `points` for a table cell, in the color of the series with index `k`. The
- * scales reach from 0 to `end` and to `top`.
- */
+/** Renders the area under `points` for a table cell. The scales reach from 0 to `end` and `top`. */
 export function renderSparkline(
-  k: number,
+  style: SeriesStyle,
   points: Series["points"],
   end: number,
   top: number,
 ): Markup {
   const { width, height } = SPARKLINE_PX;
-  const color = k % COLORS.length;
+  const { name, color } = paintOf(style);
   const x = (ms: number): number => (width - 1) * ms / end;
   const y = (value: number): number => height * (1 - value / Math.max(top, 1));
   return html`
-    <svg class="progress-area series${color}" width="${width}" height="${height}"
-      fill="${COLORS[color]}"
+    <svg class="progress-area ${name}" width="${width}" height="${height}"
+      fill="${color}"
       aria-hidden="true">
       <path d="${stepPath(points, points.at(-1)?.[0] ?? 0, x, y)}h1V${height}z" />
     </svg>
@@ -130,8 +130,9 @@ interface Bar {
 export function renderStackedBars(
   bars: readonly Bar[],
   names: readonly string[],
-  { xLabel, ...parts }: Pick<Panel, "title" | "csv"> & {
+  { xLabel, styleOf, ...parts }: Pick<Panel, "title" | "csv"> & {
     readonly xLabel: string;
+    readonly styleOf: StyleOf;
     readonly notes: readonly string[];
   },
 ): Panel {
@@ -139,6 +140,7 @@ export function renderStackedBars(
   const y = fitAxis([largest(bars.map(total))], "ms", [y0, y1]);
   const width = (x1 - x0) / Math.max(bars.length, 1);
   const gap = Math.min(2, width / 4);
+  const series = names.map((name) => ({ name, style: styleOf(name) }));
   const drawn = bars.map((bar, i) => {
     let below = 0;
     return bar.parts.map((part, k) => {
@@ -147,10 +149,10 @@ export function renderStackedBars(
       below += part;
       return withTooltip(
         `${bar.name}: ${names[k]} ${formatQuantity(part, "ms")}`,
-        renderBar(k, x0 + i * width, top, width - gap, height),
+        renderBar(series[k]!.style, x0 + i * width, top, width - gap, height),
       );
     });
   });
   const x = { title: xLabel, ticks: [] };
-  return renderPanel({ ...parts, x, y, series: names, keys: ["bar"] }, drawn);
+  return renderPanel({ ...parts, x, y, series, keys: ["bar"] }, drawn);
 }

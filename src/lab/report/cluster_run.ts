@@ -4,6 +4,7 @@ import type { TraceLine } from "../results/run_result.ts";
 import { renderStepChart, type Series, type ShadedInterval } from "./charts.ts";
 import { renderFigureRow } from "./figure.ts";
 import { foldableSection, html, type Markup, section, table } from "./html.ts";
+import { type Palette, PLAIN } from "./palette.ts";
 import type { DigestedRun } from "./trace_digest.ts";
 
 interface EpochVotes {
@@ -104,14 +105,29 @@ export function listFaultShades({ result: { fired } }: DigestedRun): ShadedInter
 }
 
 /** Renders charts of the file index size, the downloads and the message rates during a run. */
-export function renderOverTimeSection(run: DigestedRun): Markup | undefined {
+export function renderOverTimeSection(run: DigestedRun, palette: Palette): Markup | undefined {
   const { result, events, messageRates } = run;
   const end = Math.max(result.ms, 1);
   const shades = listFaultShades(run);
   const charts = [
-    { title: "Files in the tracker's index", yLabel: "Files", series: catalogueSeries(events) },
-    { title: "Downloads", yLabel: "Downloads", series: downloadSeries(events) },
-    { title: "Messages by kind", yLabel: "Messages per second", series: messageRates },
+    {
+      title: "Files in the tracker's index",
+      yLabel: "Files",
+      series: catalogueSeries(events),
+      styleOf: () => PLAIN,
+    },
+    {
+      title: "Downloads",
+      yLabel: "Downloads",
+      series: downloadSeries(events),
+      styleOf: palette.of("outcome"),
+    },
+    {
+      title: "Messages by kind",
+      yLabel: "Messages per second",
+      series: messageRates,
+      styleOf: palette.of("message"),
+    },
   ].filter(({ series }) => series.length > 0)
     .map(({ series, ...labels }) => renderStepChart(series, shades, { ...labels, end }));
   if (charts.length === 0) return undefined;

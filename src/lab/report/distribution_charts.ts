@@ -3,6 +3,7 @@
 import { atLowerBounds, countSamples, ecdf, type SampleSet, sorted } from "../statistics/mod.ts";
 import { fitAxis, type ScaledAxis } from "./axes.ts";
 import { html, type Markup } from "./html.ts";
+import type { SeriesStyle, StyleOf } from "./palette.ts";
 import { type Panel, PANEL_PLOT, px, renderLine, renderMark, renderPanel } from "./panel.ts";
 
 const { y0, y1 } = PANEL_PLOT;
@@ -17,6 +18,7 @@ interface DistributionParts extends Pick<Panel, "title" | "csv"> {
   readonly x: ScaledAxis;
   /** The runs that the samples come from, such as `20 runs per setting`. */
   readonly origin: string;
+  readonly styleOf: StyleOf;
   readonly legendTitle?: string;
   readonly marker?: Marker | undefined;
 }
@@ -24,13 +26,14 @@ interface DistributionParts extends Pick<Panel, "title" | "csv"> {
 /** Returns no chart if each set is constant, because its value then says everything. */
 export function renderDistributionPanel(
   sets: readonly (SampleSet & { readonly name: string })[],
-  { origin, marker, ...parts }: DistributionParts,
+  { origin, marker, styleOf, ...parts }: DistributionParts,
 ): Panel[] {
   if (sets.every(isConstant)) return [];
   const y = fitAxis([100], "count", [y0, y1], { name: "Samples at or below (%)" });
-  const series = sets.map((set) =>
-    countSamples(set) === 0 ? "" : `${set.name} (n=${countSamples(set)})`
-  );
+  const series = sets.map((set) => ({
+    name: countSamples(set) === 0 ? "" : `${set.name} (n=${countSamples(set)})`,
+    style: styleOf(set.name),
+  }));
   const notes = [
     `${origin}. n is the number of samples.`,
     ...(marker ? [`Dashed line: ${marker.name}.`] : []),
@@ -41,7 +44,7 @@ export function renderDistributionPanel(
   return [renderPanel(
     { ...parts, y, series, notes },
     marker && renderMarker(parts.x.scale(marker.at)),
-    sets.map((samples, k) => renderDistribution(samples, k, parts.x.scale, y.scale)),
+    sets.map((set) => renderDistribution(set, styleOf(set.name), parts.x.scale, y.scale)),
   )];
 }
 
@@ -65,7 +68,7 @@ function renderMarker(x: number): Markup {
  */
 function renderDistribution(
   samples: SampleSet,
-  k: number,
+  style: SeriesStyle,
   x: (value: number) => number,
   y: (percent: number) => number,
 ): Markup[] {
@@ -82,7 +85,7 @@ function renderDistribution(
   }));
   const tooltip = `${samples.unfinished.length} of ${countSamples(samples)} unfinished`;
   return [
-    ...(start === undefined ? [] : [renderLine(k, `M${start} ${y0}${path}`)]),
-    ...[...points.values()].map((point) => renderMark(k, point, "right", tooltip)),
+    ...(start === undefined ? [] : [renderLine(style, `M${start} ${y0}${path}`)]),
+    ...[...points.values()].map((point) => renderMark(style, point, "right", tooltip)),
   ];
 }

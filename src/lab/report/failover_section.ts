@@ -22,6 +22,7 @@ import { formatQuantity } from "./display_units.ts";
 import { renderDistributionPanel } from "./distribution_charts.ts";
 import { renderCsvButton, renderFigureRow } from "./figure.ts";
 import { html, type Markup, section, table } from "./html.ts";
+import { type Palette, PLAIN } from "./palette.ts";
 import { type Panel, PANEL_PLOT } from "./panel.ts";
 import type { ReportInput } from "./report_input.ts";
 import { renderEstimate } from "./value_tables.ts";
@@ -37,7 +38,11 @@ type SeededFailover = Failover & { readonly seed: string };
  * Renders the distribution of failover times, from losing a tracker until all peers follow the
  * next, and a breakdown by phase.
  */
-export function renderFailoverSection(input: ReportInput, summary: Summary): Markup {
+export function renderFailoverSection(
+  input: ReportInput,
+  summary: Summary,
+  palette: Palette,
+): Markup {
   const { results, schedule, settings } = input;
   const { all } = summary.failover;
   const leader = summary.system ? "leader" : "tracker";
@@ -49,7 +54,7 @@ export function renderFailoverSection(input: ReportInput, summary: Summary): Mar
   );
   const csv = (): string[] => csvLines(results, settings);
   // For a single failover, the bars would add nothing to the table.
-  const bars = failovers.length > 1 ? [renderPhaseBars(failovers, csv)] : [];
+  const bars = failovers.length > 1 ? [renderPhaseBars(failovers, csv, palette)] : [];
   const button = failovers.length === 1 && renderCsvButton("Save as CSV", "failovers", csv());
   const phases = failovers.length > 0 ? renderPhaseTable(summary) : undefined;
   const notes = html`
@@ -122,6 +127,7 @@ function renderTimes({ results, settings }: ReportInput, { floor }: Summary): Pa
   return renderDistributionPanel([{ ...samples, name: "failovers" }], {
     title: "Distribution of failover time",
     x: fitAxis(atLowerBounds(samples), "ms", [PANEL_PLOT.x0, PANEL_PLOT.x1], { margins }),
+    styleOf: () => PLAIN,
     origin: pluralize(results.length, "run"),
     marker: floor &&
       { at: floor.ms, name: `the estimate for random timeouts, ${formatMs(floor.ms)}` },
@@ -130,7 +136,11 @@ function renderTimes({ results, settings }: ReportInput, { floor }: Summary): Pa
 }
 
 /** Of too many failovers, shows an evenly spaced selection from the shortest to the longest. */
-function renderPhaseBars(failovers: readonly SeededFailover[], csv: Panel["csv"]): Panel {
+function renderPhaseBars(
+  failovers: readonly SeededFailover[],
+  csv: Panel["csv"],
+  palette: Palette,
+): Panel {
   const ascending = failovers.toSorted((a, b) => a.all - b.all);
   const [n, count] = [failovers.length, Math.min(failovers.length, MAX_BARS)];
   const bars = Array.from({ length: count }, (_, i) => {
@@ -145,6 +155,7 @@ function renderPhaseBars(failovers: readonly SeededFailover[], csv: Panel["csv"]
   });
   return renderStackedBars(bars, CONSECUTIVE_PHASES, {
     title: "Phases of each failover",
+    styleOf: palette.of("phase"),
     xLabel: `Finished failovers, shortest first (n=${count})`,
     notes: count < n ? [`${count} of the ${n} finished failovers, evenly spaced by duration.`] : [],
     csv,

@@ -14,6 +14,7 @@ import {
   sparseNotes,
 } from "./matrix.ts";
 import { renderDistributionPanels, renderTrendPanels, variesOneSetting } from "./matrix_charts.ts";
+import { Palette } from "./palette.ts";
 import { PANEL_WIDTH_PX, px, wrapText } from "./panel.ts";
 import { nameSettings } from "./setting_names.ts";
 
@@ -75,9 +76,10 @@ export function renderMatrixFigure(matrix: Matrix): Markup {
 
 /** Charts each selected statistic. Adds the distributions if they need only one chart per metric. */
 function renderChartGrid(matrix: Matrix): Markup {
+  const palette = new Palette();
   const charts = [
-    ...renderTrendPanels(matrix),
-    ...(variesOneSetting(matrix) ? renderDistributionPanels(matrix) : []),
+    ...renderTrendPanels(matrix, palette),
+    ...(variesOneSetting(matrix) ? renderDistributionPanels(matrix, palette) : []),
   ];
   const content: Markup[] = [];
   let top = MARGIN_PX;

@@ -7,11 +7,12 @@ import { html, type Markup, section, table } from "./html.ts";
 import { buildMatrixTable } from "./matrix.ts";
 import { renderDistributionPanels, renderTrendPanels } from "./matrix_charts.ts";
 import { listMetrics, listReportColumns } from "./matrix_columns.ts";
+import type { Palette } from "./palette.ts";
 import { nameSettings } from "./setting_names.ts";
 import { capitalize, nameMetric } from "./titles.ts";
 import { renderEstimate, renderRanges } from "./value_tables.ts";
 
-export function renderMatrixSection(matrix: Matrix): Markup {
+export function renderMatrixSection(matrix: Matrix, palette: Palette): Markup {
   const columns = listReportColumns(matrix).map((column) => ({ ...column, title: column.caption }));
   const { head, settings, rows, notes } = buildMatrixTable(matrix, columns);
   const results = table(
@@ -23,11 +24,11 @@ export function renderMatrixSection(matrix: Matrix): Markup {
       "matrix",
       "Results by setting",
       renderFigureRow(
-        renderTrendPanels(matrix),
+        renderTrendPanels(matrix, palette),
         html`${results}<p class="note">${notes.join(" ")}</p>`,
       ),
     ),
-    renderDistributions(matrix),
+    renderDistributions(matrix, palette),
   ]}`;
 }
 
@@ -35,8 +36,8 @@ function renderResult(cell: string): Markup {
   return cell === "fail" ? html`<strong class="fail">FAIL</strong>` : renderEstimate(cell);
 }
 
-function renderDistributions(matrix: Matrix): Markup | false {
-  const charts = renderDistributionPanels(matrix);
+function renderDistributions(matrix: Matrix, palette: Palette): Markup | false {
+  const charts = renderDistributionPanels(matrix, palette);
   if (charts.length === 0) return false;
   const sets = [...listMetrics(matrix)].flatMap(([metric, unit]) =>
     matrix.rows.map(({ settings, samples }) => ({

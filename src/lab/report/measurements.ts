@@ -22,6 +22,7 @@ import { formatQuantity } from "./display_units.ts";
 import { renderDistributionPanel } from "./distribution_charts.ts";
 import { renderFigureRow } from "./figure.ts";
 import { html, type Markup, section } from "./html.ts";
+import type { Palette } from "./palette.ts";
 import { PANEL_PLOT } from "./panel.ts";
 import type { ReportInput } from "./report_input.ts";
 import { capitalize, nameGroup, nameMetric, nameStat } from "./titles.ts";
@@ -66,6 +67,7 @@ export function renderKeyFigures(figures: readonly StatValue[], runs: number): M
 export function renderDistributionsSection(
   input: ReportInput,
   figures: readonly StatValue[],
+  palette: Palette,
 ): Markup | false {
   const { results, settings } = input;
   const recorded = listRecorded(results);
@@ -76,11 +78,12 @@ export function renderDistributionsSection(
   const charts = [...byBase].flatMap(([base, shared]) => {
     const sets = shared.map(({ name, samples }) => ({
       ...poolSamples(results.map(samples)),
-      name: nameGroup(splitGroup(name).group ?? "all"),
+      name: nameGroup(splitGroup(name).group),
     }));
     return renderDistributionPanel(sets, {
       title: `Distribution of ${nameMetric(base)}`,
       x: fitAxis(sets.flatMap(atLowerBounds), shared[0]!.unit, [PANEL_PLOT.x0, PANEL_PLOT.x1]),
+      styleOf: palette.ofPeers,
       origin: pluralize(results.length, "run"),
       csv: () => sampleCsvLines(results, shared, settings),
     });

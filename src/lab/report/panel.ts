@@ -4,6 +4,7 @@ import { largest } from "../../actors/util/largest.ts";
 import { sum } from "../statistics/descriptive.ts";
 import type { Axis, Tick } from "./axes.ts";
 import { html, type HtmlChild, type Markup } from "./html.ts";
+import { COLORS, type SeriesStyle } from "./palette.ts";
 
 /** Narrow enough to stay legible on a phone. */
 export const PANEL_WIDTH_PX = 380;
@@ -11,20 +12,6 @@ export const PANEL_WIDTH_PX = 380;
 /** The plot area. `y0` is the bottom edge. */
 export const PANEL_PLOT = { x0: 48, x1: 360, y0: 204, y1: 44 } as const;
 
-/**
- * The colors of chart series and bar segments. They are set as SVG attributes, so that charts stay
- * readable without the style sheet, as in a saved file.
- */
-export const COLORS: readonly string[] = [
-  "#1f66d6",
-  "#c2470a",
-  "#4c1d95",
-  "#0e7490",
-  "#8a6a00",
-  "#5c0a24",
-  "#18714a",
-  "#5d6370",
-];
 /** Dashes distinguish the series without color, such as in print. */
 const DASHES = ["none", "7 3", "2 2", "9 3 2 3", "4 6", "12 2", "7 2 2 2 2 2"];
 const GRID_COLOR = "#d9d5cc";
@@ -62,8 +49,8 @@ export interface Panel extends Drawing {
 interface PanelParts extends Pick<Panel, "title" | "csv"> {
   readonly x: Axis;
   readonly y: Axis;
-  /** The names of the series, in the order of their indexes. */
-  readonly series: readonly string[];
+  /** The entries of the legend. */
+  readonly series: readonly { readonly name: string; readonly style: SeriesStyle }[];
   /** What the names of the series are values of, such as a setting. */
   readonly legendTitle?: string | undefined;
   /** How the series are drawn, which the legend imitates. Default: as lines. */
@@ -72,24 +59,38 @@ interface PanelParts extends Pick<Panel, "title" | "csv"> {
   readonly notes: readonly string[];
 }
 
-/** Draws the path `d` in the color and dashes of the series with index `k`. */
+/**
+ * Returns the CSS class and the color of a style. The color is set as an SVG attribute, so that a
+ * chart stays readable without the style sheet, as in a saved file.
+ */
+export function paintOf({ color }: SeriesStyle): { readonly name: string; readonly color: string } {
+  return color === undefined
+    ? { name: "series-plain", color: "currentColor" }
+    : { name: `series${color}`, color: COLORS[color]!.light };
+}
+
 export function renderLine(
-  k: number,
+  style: SeriesStyle,
   d: string,
-  dashes: string = DASHES[k % DASHES.length]!,
+  dashes: string = DASHES[style.pattern % DASHES.length]!,
 ): Markup {
-  const color = k % COLORS.length;
+  const { name, color } = paintOf(style);
   return html`
-    <path class="line series${color}" fill="none" stroke="${COLORS[color]}" stroke-width="1.6"
+    <path class="line ${name}" fill="none" stroke="${color}" stroke-width="1.6"
       stroke-dasharray="${dashes}" d="${d}" />
   `;
 }
 
-/** Draws a rectangle in the color of the series with index `k`. */
-export function renderBar(k: number, x: number, y: number, width: number, height: number): Markup {
-  const color = k % COLORS.length;
+export function renderBar(
+  style: SeriesStyle,
+  x: number,
+  y: number,
+  width: number,
+  height: number,
+): Markup {
+  const { name, color } = paintOf(style);
   return html`
-    <rect class="part series${color}" fill="${COLORS[color]}" x="${px(x)}" y="${px(y)}"
+    <rect class="part ${name}" fill="${color}" x="${px(x)}" y="${px(y)}"
       width="${px(width)}" height="${px(height)}" />
   `;
 }
@@ -99,27 +100,27 @@ export function withTooltip(tooltip: string, content: Markup): Markup {
 }
 
 /** Draws a vertical error bar with caps. */
-export function renderErrorBar(k: number, x: number, low: number, high: number): Markup {
+export function renderErrorBar(style: SeriesStyle, x: number, low: number, high: number): Markup {
   const cap = (y: number): string => `M${px(x - 3)} ${px(y)}h6`;
   const path = `M${px(x)} ${px(low)}V${px(high)}${cap(low)}${cap(high)}`;
-  return html`<g class="error-bar" opacity=".7">${renderLine(k, path, "none")}</g>`;
+  return html`<g class="error-bar" opacity=".7">${renderLine(style, path, "none")}</g>`;
 }
 
 /** Draws the series' shape for an exact value, or a triangle that points up or right for a bound. */
 export function renderMark(
-  k: number,
+  style: SeriesStyle,
   [x, y]: readonly [number, number],
   kind: "exact" | "up" | "right",
   tooltip: string,
 ): Markup {
-  const color = k % COLORS.length;
+  const { name, color } = paintOf(style);
   const start = `M${px(x)} ${px(y)}`;
   const mark = kind === "exact"
     ? html`
-      <path class="part series${color}" fill="${COLORS[color]}"
-        d="${start}${SHAPES[k % SHAPES.length]}" />
+      <path class="part ${name}" fill="${color}"
+        d="${start}${SHAPES[style.pattern % SHAPES.length]}" />
     `
-    : renderLine(k, start + TRIANGLES[kind], "none");
+    : renderLine(style, start + TRIANGLES[kind], "none");
   return withTooltip(tooltip, mark);
 }
 
@@ -211,14 +212,14 @@ function renderLegend({ series, legendTitle, keys = ["line"] }: PanelParts, top:
       reserve(CHAR_WIDTH_PX * legendTitle.length)
     }" y="${y}">${legendTitle}:</text>`;
   // If the entries do not all fit beside the heading, they start below it.
-  if (x + sum(series.map((name) => widthOf(name) + KEY_GAP_PX)) > PANEL_WIDTH_PX) x = Infinity;
-  const entries = series.map((name, k) => {
+  if (x + sum(series.map(({ name }) => widthOf(name) + KEY_GAP_PX)) > PANEL_WIDTH_PX) x = Infinity;
+  const entries = series.map(({ name, style }) => {
     if (name === "") return undefined;
     const left = reserve(widthOf(name));
     return [
-      keys.includes("line") && renderLine(k, `M${px(left)} ${y - 4}h${length}`),
-      keys.includes("point") && renderMark(k, [left + length / 2, y - 4], "exact", name),
-      keys.includes("bar") && renderBar(k, left, y - 9, length, length),
+      keys.includes("line") && renderLine(style, `M${px(left)} ${y - 4}h${length}`),
+      keys.includes("point") && renderMark(style, [left + length / 2, y - 4], "exact", name),
+      keys.includes("bar") && renderBar(style, left, y - 9, length, length),
       html`<text class="series-name" x="${px(left + length + KEY_GAP_PX)}" y="${y}">${name}</text>`,
     ];
   });

@@ -18,11 +18,14 @@ import { renderSparkline, renderStepChart, type Series } from "./charts.ts";
 import { describeDataSource, listFaultShades } from "./cluster_run.ts";
 import { renderFigureRow } from "./figure.ts";
 import { html, type HtmlChild, type Markup, section, table } from "./html.ts";
-import { COLORS } from "./panel.ts";
+import { ALL_PEERS, type Palette } from "./palette.ts";
 import type { PeerActivity, Timeline } from "./peer_activity.ts";
 import { describeLimits, describeLine, formatSeconds, type Period } from "./peer_limits.ts";
 import { nameGroup } from "./titles.ts";
 import type { DigestedRun } from "./trace_digest.ts";
+
+/** With more downloaders than this, their curves no longer get a color each. */
+const MAX_COLORED_PEERS = 8;
 
 interface PeerRow extends PeerActivity {
   readonly id: string;
@@ -45,7 +48,11 @@ interface Column {
 }
 
 /** Returns undefined if the run had no download. */
-export function renderPeersSection(run: DigestedRun, schedule: Schedule): Markup | undefined {
+export function renderPeersSection(
+  run: DigestedRun,
+  schedule: Schedule,
+  palette: Palette,
+): Markup | undefined {
   const rows = listRows(run, schedule);
   const arrivals = rows.flatMap(({ arrival }) => arrival ?? []);
   if (arrivals.length === 0) return undefined;
@@ -56,8 +63,9 @@ export function renderPeersSection(run: DigestedRun, schedule: Schedule): Markup
     end: period.to,
     yLabel: "Data",
     unit: "bytes",
+    styleOf: palette.ofPeers,
   });
-  const columns = listColumns(series, period, schedule, run.result.stats)
+  const columns = listColumns(series, period, schedule, run.result.stats, palette)
     .filter(({ cell }) => rows.some((row) => cell(row) !== "-"));
   const peers = table(
     columns.map(({ title }) => title),
@@ -83,12 +91,13 @@ function listColumns(
   period: Period,
   schedule: Schedule,
   stats: RunStats | undefined,
+  palette: Palette,
 ): Column[] {
-  const keys = [...new Set(series.map(({ name, group = name }) => group))];
   const most = largest(series.map(({ points }) => points.at(-1)![1]));
   const renderProgress = ({ id }: PeerRow): HtmlChild => {
     const curve = series.find(({ name }) => name === id);
-    return curve && renderSparkline(keys.indexOf(curve.group ?? id), curve.points, period.to, most);
+    return curve &&
+      renderSparkline(palette.ofPeers(curve.group ?? id), curve.points, period.to, most);
   };
   const numeric = (
     title: string,
@@ -159,7 +168,7 @@ function completeProgress(row: PeerRow): Timeline<number> {
 
 /**
  * The peers of one group of `measure` share a color. Without groups, the peers of one `limit` action
- * do, but only if there are more peers than colors.
+ * do, but only if there are more than `MAX_COLORED_PEERS`.
  */
 function listSeries(rows: readonly PeerRow[]): Series[] {
   const downloaders = rows.filter(({ arrival }) => arrival !== undefined);
@@ -167,9 +176,9 @@ function listSeries(rows: readonly PeerRow[]): Series[] {
   const hasLimits = downloaders.some(({ limits }) => limits.length > 0);
   const chooseGroup = ({ group, limits }: PeerRow): string | undefined => {
     if (hasGroups) return group || "other peers";
-    if (downloaders.length <= COLORS.length) return undefined;
+    if (downloaders.length <= MAX_COLORED_PEERS) return undefined;
     if (limits.length > 0) return `limit "${limits.at(-1)![1].id}"`;
-    return hasLimits ? "other peers" : "all peers";
+    return hasLimits ? "other peers" : ALL_PEERS;
   };
   return downloaders.map((row) => ({
     name: row.id,

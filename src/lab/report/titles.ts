@@ -1,6 +1,7 @@
 // Names metrics, statistics and units in words, for the titles of charts.
 
 import { splitGroup, STAT_NAME } from "../statistics/mod.ts";
+import { ALL_PEERS } from "./palette.ts";
 
 const METRIC_NOUNS: ReadonlyMap<string, string> = new Map([
   ["failover", "failover time"],
@@ -46,7 +47,7 @@ export function nameMetric(name: string): string {
 }
 
 /** Returns a label such as `peers 2..4` or `not riders`. */
-export function nameGroup(group: string = "all peers"): string {
+export function nameGroup(group: string = ALL_PEERS): string {
   return group.replace(/^(not )?(?=\d)/, /^(not )?\d+$/.test(group) ? "$1peer-" : "$1peers ");
 }
 

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { renderTrendPanels } from "../../../src/lab/report/matrix_charts.ts";
 import { renderMatrixFigure } from "../../../src/lab/report/matrix_figure.ts";
 import { fitAxis } from "../../../src/lab/report/axes.ts";
+import { Palette } from "../../../src/lab/report/palette.ts";
 import { nameStat } from "../../../src/lab/report/titles.ts";
 import type { Matrix, MatrixRow } from "../../../src/lab/run_folder/matrix.ts";
 import type { MatrixCell, Unit } from "../../../src/lab/statistics/mod.ts";
@@ -214,7 +215,10 @@ test("the CSV of a matrix chart has each sample with its seed and setting", () =
       results: [sampleResult("7", 1_000 * peers)],
     })
   );
-  const [chart] = renderTrendPanels({ v: 1, scenario: "s", planned: 2, impossible: [], rows });
+  const [chart] = renderTrendPanels(
+    { v: 1, scenario: "s", planned: 2, impossible: [], rows },
+    new Palette(),
+  );
   assert.deepEqual(chart!.csv(), [
     "name,seed,metric,value,unit,finished,peers,peer",
     "s,7,failover,3000,ms,true,3,",

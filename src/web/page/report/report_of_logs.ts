@@ -7,6 +7,7 @@ import { emptyView } from "../../../p2p/cluster/events/view.ts";
 import { html } from "../../../lab/report/html.ts";
 import { digestRun } from "../../../lab/report/trace_digest.ts";
 import { renderOverTimeSection, renderVotesSection } from "../../../lab/report/cluster_run.ts";
+import { Palette } from "../../../lab/report/palette.ts";
 import { faultsFromTrace } from "../../../lab/run/faults/fired_faults.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
 import type { PeerLocation } from "../../live/recorded_scenario.ts";
@@ -63,7 +64,7 @@ export async function writeReportOfLogs(
       </div>
     `,
     player: { heading: "Election", gist: "", isOpen: true },
-    after: html`${renderVotesSection(run)}${renderOverTimeSection(run)}`,
+    after: html`${renderVotesSection(run)}${renderOverTimeSection(run, new Palette())}`,
   });
   await writeWhole(path, page);
   return path;

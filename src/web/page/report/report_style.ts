@@ -1,22 +1,10 @@
 // The styles of a report's text, tables and charts. They are not bundled, so that a report without a
 // player needs no build of the web UI. The page defines the colors, such as `--ink`.
 
-import { COLORS } from "../../../lab/report/panel.ts";
+import { COLORS } from "../../../lab/report/palette.ts";
 
-/** The counterparts of the series' colors on a dark background. */
-const DARK_COLORS = [
-  "#86b8ff",
-  "#ff9a5e",
-  "#b79bff",
-  "#67e8f9",
-  "#facc15",
-  "#f27a9b",
-  "#4cc38a",
-  "#a4abb8",
-];
-
-function defineSeries(colors: readonly string[]): string {
-  return colors.map((color, k) => `.series${k} { --c: ${color}; }`).join("\n");
+function defineSeries(scheme: "light" | "dark"): string {
+  return COLORS.map((color, k) => `.series${k} { --c: ${color[scheme]}; }`).join("\n");
 }
 
 export const REPORT_STYLE: string = `
@@ -96,9 +84,10 @@ tr.culprit { background: var(--tint); scroll-margin-top: 16rem; }
 .progress-area { background: var(--tint); vertical-align: middle; }
 .actor-lanes { width: 100%; min-width: 42rem; }
 .legend span { display: inline-block; margin-right: 1rem; }
-${defineSeries(COLORS)}
+.series-plain { --c: var(--ink); }
+${defineSeries("light")}
 @media screen and (prefers-color-scheme: dark) {
-${defineSeries(DARK_COLORS)}
+${defineSeries("dark")}
 }
 
 /* A long table scrolls beside its chart, under its column headings. */
