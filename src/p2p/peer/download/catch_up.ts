@@ -5,7 +5,7 @@ import { unlessAborted } from "../../../actors/clock.ts";
 import type { Abortable, Clock } from "../../../actors/mod.ts";
 import { HolderStalledError } from "../../sharing/errors.ts";
 import { withExtendableTimeout } from "../../sharing/time_slicer.ts";
-import { REQUEST_LABELS } from "../open_requests.ts";
+import { REQUEST_LABELS } from "../link/open_requests.ts";
 import { SILENCE_TIMEOUT_MS } from "../probes.ts";
 import type { OwnerDelay, PeerProtocol, PeerRef } from "../protocol.ts";
 import type { Send, SlowLinks } from "../slow_links.ts";

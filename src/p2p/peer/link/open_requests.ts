@@ -1,6 +1,6 @@
 // Lets other peers distinguish a request that takes long from a request that was lost.
 
-import type { ActorContext } from "../../actors/mod.ts";
+import type { ActorContext } from "../../../actors/mod.ts";
 
 /** The labels by which the sender and the receiver identify a request that may take long. */
 export const REQUEST_LABELS = {
@@ -8,6 +8,8 @@ export const REQUEST_LABELS = {
   bundle: (fileIds: readonly string[]): string => toLabel("bundle", fileIds?.[0]),
   owns: (names: readonly string[]): string => toLabel("owns", names?.[0]),
   catchUp: (name: string): string => toLabel("catchUp", name),
+  /** A tracker holds all queries while it has no lease, so they share a label. */
+  trackerQuery: "tracker query",
 };
 
 /** Never throws, because the receiver has not validated the arguments yet. */
