@@ -11,23 +11,32 @@ const HELP = `Usage: npm test -- [OPTION...] [PATH...]
        deno task test [OPTION...] [PATH...]
 
 Without arguments, runs the quick suite: ${DEFAULT_TIERS.join(" and ")}, without costly tests.
-These selections add up, and include the costly tests:
+Any other selection includes the costly tests, unless it has --quick.
 
-  PATH              the files whose path contains this text, in any tier
-  --tier NAME,...   the named tiers
-  --all             every tier except nightly
+These arguments select files in any tier, and add up:
+
+  PATH              the files whose path contains this text
   --runtime         the files whose result depends on the runtime
 
-These options narrow the selection:
+These options narrow that selection. Without one, they narrow the list of all files:
 
-  --quick           only the quick suite, such as in: npm test -- --quick keys/jobs/
+  --tier NAME,...   only the named tiers, such as in: npm test -- --tier int lab/sweep/
+  --all             only the tiers other than nightly
+  --quick           only the quick suite
+
+These options omit files or tests:
+
+  --except PATH     without the files whose path contains this text
   --except-runtime  without the files of --runtime
   -t, --test-name-pattern REGEX
                     only the tests and suites whose title matches
 
+A plus sign joins two selections of files, such as in: npm test -- --tier smoke + lab/sweep/
+
 Other options:
 
   --bail            stop at the first failure (alias: --fail-fast)
+  --list            print the paths of the selected files, and run no test
   --verbose         list every test, with everything that it prints
 
 TEST_COSTLY=1 includes the costly tests in any run, and TEST_COSTLY=0 omits them.
@@ -36,16 +45,24 @@ Tiers:
 
 ${Object.entries(TIERS).map(([tier, text]) => `  ${tier.padEnd(18)}${text}`).reverse().join("\n")}`;
 
-/** Returns the settings of the run. Exits after `--help` or an invalid argument. */
+/** Returns the settings of the run. Exits after `--help`, `--list` or an invalid argument. */
 export function readSettings() {
-  const commandLine = parseCommandLine();
-  const { bail, help, verbose, "test-name-pattern": patterns } = commandLine.values;
+  const args = process.argv.slice(2);
+  const commandLine = parseCommandLine(args);
+  const { bail, help, list, verbose, "test-name-pattern": patterns } = commandLine.values;
   if (help) {
     console.log(HELP);
     process.exit(0);
   }
   const files = testFiles();
-  const selected = select(files, commandLine);
+  const chosen = splitSelections(args).flatMap((part) => select(files, parseCommandLine(part)));
+  const selected = files.filter((path) => chosen.includes(path));
+  if (list) {
+    console.log(selected.join("\n"));
+    process.exit(0);
+  }
+  const missing = selected.find((path) => !existsSync(join(root, runtime.moduleOf(path))));
+  if (missing !== undefined) exitWith(`${missing} is not built. Run \`npm run build\` first.`);
   return {
     selected,
     unselected: files.filter((path) => !selected.includes(path)),
@@ -84,34 +101,51 @@ function readTimeoutMs() {
   return Number(text);
 }
 
+/** Returns the arguments between the plus signs. @param {string[]} args @returns {string[][]} */
+function splitSelections(args) {
+  const plus = args.indexOf("+");
+  return plus < 0 ? [args] : [args.slice(0, plus), ...splitSelections(args.slice(plus + 1))];
+}
+
 /** @param {readonly string[]} paths @param {CommandLine} commandLine */
 function select(paths, { values, positionals }) {
   const parts = [...positionals, ...values.runtime ? RUNTIME_TESTS : []];
-  const excluded = values["except-runtime"] ? RUNTIME_TESTS : [];
-  const fallback = parts.length > 0 ? [] : DEFAULT_TIERS;
-  const tiers = [
-    ...values.all ? ALL_TIERS : [],
-    ...values.tier?.flatMap((list) => list.split(",")) ?? [],
-  ];
-  if (tiers.length === 0) tiers.push(...fallback);
+  const excludedParts = [...values.except ?? [], ...values["except-runtime"] ? RUNTIME_TESTS : []];
+  const tiers = readTiers(values) ?? (parts.length > 0 ? Object.keys(TIERS) : DEFAULT_TIERS);
+  const matches = parts.length > 0 ? findMatches(paths, parts) : paths;
+  const inTiers = matches.filter((path) => tiers.includes(tierOf(path)));
+  if (inTiers.length === 0) exitWith(`No selected test file is in the tier ${tiers.join(" or ")}.`);
+  const allowed = inTiers.filter((path) => !values.quick || DEFAULT_TIERS.includes(tierOf(path)));
+  if (allowed.length === 0) exitWith("No selected test file is in a quick tier.");
+  const excluded = findMatches(paths, excludedParts);
+  const chosen = allowed.filter((path) => !excluded.includes(path));
+  return chosen.length > 0 ? chosen : exitWith("Every selected test file is excluded.");
+}
+
+/** Returns `undefined` if no option names a tier. @param {CommandLine["values"]} values */
+function readTiers({ all, tier: lists = [] }) {
+  const tiers = [...all ? ALL_TIERS : [], ...lists.flatMap((list) => list.split(","))];
   for (const tier of tiers.filter((tier) => !Object.hasOwn(TIERS, tier))) {
     exitWith(`Unknown tier "${tier}". The tiers are ${Object.keys(TIERS).join(", ")}.`);
   }
-  const matches = parts.flatMap((part) => {
+  return tiers.length > 0 ? tiers : undefined;
+}
+
+/**
+ * Returns the paths that contain one of `parts`. Exits if a part matches no path.
+ *
+ * @param {readonly string[]} paths
+ * @param {readonly string[]} parts
+ */
+function findMatches(paths, parts) {
+  return parts.flatMap((part) => {
     const found = paths.filter((path) => path.includes(part.replaceAll("\\", "/")));
     return found.length > 0 ? found : exitWith(`No test file matches "${part}".`);
   });
-  const chosen = paths.filter((path) => tiers.includes(tierOf(path)) || matches.includes(path))
-    .filter((path) => !excluded.some((part) => path.includes(part)))
-    .filter((path) => !values.quick || DEFAULT_TIERS.includes(tierOf(path)));
-  if (chosen.length === 0 && values.quick) exitWith("No selected test file is in a quick tier.");
-  if (chosen.length === 0) exitWith(`No test file is in the tier ${tiers.join(" or ")}.`);
-  const missing = chosen.find((path) => !existsSync(join(root, runtime.moduleOf(path))));
-  if (missing !== undefined) exitWith(`${missing} is not built. Run \`npm run build\` first.`);
-  return chosen;
 }
 
-function parseCommandLine() {
+/** @param {string[]} args */
+function parseCommandLine(args) {
   try {
     const options = /** @type {const} */ ({
       all: { type: "boolean" },
@@ -119,13 +153,15 @@ function parseCommandLine() {
       "fail-fast": { type: "boolean" },
       "test-name-pattern": { type: "string", short: "t", multiple: true },
       help: { type: "boolean", short: "h" },
+      list: { type: "boolean" },
       quick: { type: "boolean" },
       tier: { type: "string", multiple: true },
       runtime: { type: "boolean" },
+      except: { type: "string", multiple: true },
       "except-runtime": { type: "boolean" },
       verbose: { type: "boolean" },
     });
-    return parseArgs({ options, allowPositionals: true });
+    return parseArgs({ args, options, allowPositionals: true });
   } catch (error) {
     return exitWith(`${error.message}\n\n${HELP}`);
   }

@@ -253,6 +253,34 @@ test("the runner prints its help, and --quick leaves out the slower tiers of a f
   assert.match(runner("--quick", "test_runner.int.").stderr, /No selected test file is in a quick/);
 });
 
+describe("the selection of files", () => {
+  const names = ["a/1", "a/2.int", "a/3.nightly", "b/4.smoke", "b/5.int"];
+  const list = (args: string) =>
+    run(names.map(() => ""), {
+      args: [...RUNNER, "--list", ...args.split(" ")],
+      pathOf: (index) => names[index],
+    });
+
+  for (
+    const [args, expected] of Object.entries({
+      "--tier int /a/": "2",
+      "--all /a/": "12",
+      "--tier int + /a/": "1235",
+      "--tier int,smoke --except /2.": "45",
+    })
+  ) {
+    test(args, async () => {
+      const { stdout } = await list(args);
+      assert.equal(stdout.match(/\d/g)?.sort().join(""), expected);
+    });
+  }
+
+  test("fails if no file of a path is in the tier", async () => {
+    const { status, stderr } = await list("--tier smoke /a/");
+    assert.deepEqual([status, stderr], [2, "No selected test file is in the tier smoke.\n"]);
+  });
+});
+
 test("a failure's details appear once, and its headline names only its own file", async () => {
   const { stdout } = await run([
     'test("warns", () => console.error("provoked"));',
