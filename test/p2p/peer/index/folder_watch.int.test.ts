@@ -183,6 +183,39 @@ test("a new file is shared 1.5 s after its last write, and a deleted file is uns
   assert.deepEqual(await sizes(NOTES), []);
 });
 
+for (const [first, delay] of [["refresh()", 0], ["the watcher", 400]] as const) {
+  test(`refresh() shares a complete file without a delay if ${first} scans it first`, async () => {
+    const { cluster, world, disk, shared } = await simulated();
+    await using _ = cluster;
+    // The watcher scans 100 ms after the write, while the file is still being hashed.
+    cluster.faults.disk(2, { slow: 20 });
+    disk.put(`${shared}/film.mp4`, new Uint8Array(2 ** 21));
+    const written = world.now;
+    await world.advance(delay);
+    const { files } = await cluster.peer(2).refresh();
+    assert.deepEqual(files.map(({ name }) => name), ["film.mp4"]);
+    assert.ok(world.now - written < 1_500, `after ${world.now - written} ms`);
+  });
+}
+
+test("the watcher does not share a file that changes while refresh() hashes it", async () => {
+  const { cluster, world, sizes, disk, shared } = await simulated();
+  await using _ = cluster;
+  cluster.faults.disk(2, { slow: 20 });
+  disk.put(`${shared}/film.mp4`, new Uint8Array(2 ** 21));
+  const refreshed = cluster.peer(2).refresh();
+  await world.advance(400);
+  {
+    await using film = await disk.direct.open(`${shared}/film.mp4`, "write");
+    await film.write(new Uint8Array(1), 2 ** 21);
+  }
+  await world.advance(1_400);
+  assert.deepEqual(await sizes("film.mp4"), []);
+  await refreshed;
+  await world.advance(3_000);
+  assert.deepEqual(await sizes("film.mp4"), [2 ** 21 + 1]);
+});
+
 test("a file that is copied in with pauses is never shared while incomplete", async () => {
   const { cluster, world, sizes, disk, shared } = await simulated();
   await using _ = cluster;

@@ -98,6 +98,12 @@ export class HashQueue {
     this.#listener = listener;
   }
 
+  /** Returns whether this version of the file is queued or being hashed. */
+  has(file: FileVersion): boolean {
+    const job = this.#jobs.get(file.path);
+    return job !== undefined && hasSameMetadata(job.file, file);
+  }
+
   /** Replaces any queued version of the same path that has different metadata. */
   add(file: FileVersion, batch: HashBatch): void {
     const known = this.#jobs.get(file.path);
