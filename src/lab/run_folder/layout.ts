@@ -42,6 +42,8 @@ export function sourceFileName(path: string): string {
 /** The contents of `verdict.json`: the outcome of a scenario with all of its seeds. */
 export interface VerdictFile {
   readonly v: 1;
+  /** The version of troupe that saved the run. Releases up to 0.9.0 did not store it here. */
+  readonly version?: string;
   readonly name: string;
   readonly verdict: Verdict;
   readonly mode: Mode;

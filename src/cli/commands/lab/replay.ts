@@ -4,10 +4,10 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { isCode } from "../../../lab/code/load_scenario.ts";
 import type { RunOptions, RunResult, TraceLine } from "../../../lab/run/mod.ts";
-import type { Schedule } from "../../../lab/scenario/schedule.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
-import { formatVerdict, VERDICT_LABELS } from "../../lab/summary_lines.ts";
+import { describeReproduction, explainDivergence } from "../../lab/reproduction.ts";
+import { formatVerdict } from "../../lab/summary_lines.ts";
 import { ClusterTraceFormatter, SystemTraceFormatter } from "../../lab/trace_text.ts";
 import { parseDurationOption } from "../../parser/parse_options.ts";
 import { jsonLine } from "../../text/json.ts";
@@ -77,7 +77,11 @@ export const replay: CliCommand = {
     const again = verdict?.file !== undefined && isCode(verdict.file)
       ? await rerunCodeScenario(resolveScenarioPath(folder.path, verdict.file, io.cwd), runOptions)
       : await runSchedule(same, runOptions);
-    if (!json) {
+    const saved = { result: before, schedule, version: await folder.version() };
+    if (json) {
+      const divergence = explainDivergence(saved, again);
+      if (divergence !== undefined) io.stderr.write(`${divergence}\n`);
+    } else {
       const verdicts = again.checks.map((one) => one.verdict);
       for (const { check, verdict: checkVerdict, message, mended, details } of again.checks) {
         const more = mended === undefined ? "" : `; ${mended}`;
@@ -86,7 +90,7 @@ export const replay: CliCommand = {
         );
         if (details !== undefined) io.stdout.write(`${details.replace(/^/gm, "      ")}\n`);
       }
-      io.stdout.write(`${describeReproduction(before, again, schedule)}\n`);
+      io.stdout.write(`${describeReproduction(saved, again)}\n`);
     }
     if (again.verdict === "fail") return EXIT.failed;
     return again.verdict === "pass" ? EXIT.ok : EXIT.inconclusive;
@@ -121,48 +125,4 @@ async function rerunCodeScenario(path: string, options: RunOptions): Promise<Run
     throw new UsageError(`${path} is no longer a scenario written in code`);
   }
   return (await loaded.scenario.run(options)).result;
-}
-
-/**
- * Identifies a run's behaviour. Omits error messages, which can differ between versions.
- *
- * @param original the saved run. Without `samples`, it has figures that are now defined differently.
- */
-function fingerprint({ fired, stats, ms }: RunResult, original: RunResult): string {
-  // Runs of earlier releases do not list skipped targets.
-  const faults = fired.map((fault) => ({
-    ...fault,
-    skipped: undefined,
-    failed: fault.failed !== undefined,
-  }));
-  // Runs of earlier releases have no results by peer.
-  const comparable = {
-    ...stats,
-    peers: original.stats.peers && stats.peers,
-    traffic: original.stats.traffic && stats.traffic,
-  };
-  const figures = original.stats.samples === undefined ? [stats.epochs, stats.system] : comparable;
-  return JSON.stringify([faults, figures, ms]);
-}
-
-/** For live runs, only the verdicts are compared. */
-function describeReproduction(before: RunResult, again: RunResult, schedule: Schedule): string {
-  if (before.mode === "live") {
-    const [now, then] = [again, before].map(({ verdict }) => VERDICT_LABELS[verdict]);
-    return `live runs are not deterministic; verdict: ${now}${
-      now === then ? ", as before" : ` this time, and ${then} before`
-    }`;
-  }
-  if (fingerprint(before, before) === fingerprint(again, before)) {
-    return "identical to the original run, event for event";
-  }
-  return `NOT identical to the original run: ${listPossibleCauses(schedule)}\n` +
-    "If another version of troupe saved the run, the version may be the cause. See the changelog.";
-}
-
-function listPossibleCauses({ system, cluster }: Schedule): string {
-  if (system !== undefined) return "the code has changed, or keeps state between runs";
-  if (cluster.policy === undefined) return "troupe or the scenario has changed";
-  return "the policy has changed, keeps state between runs, or calls Math.random() or Date.now() " +
-    "instead of the random() and now() of its context";
 }

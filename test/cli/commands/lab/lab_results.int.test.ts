@@ -3,6 +3,8 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, symlink, truncate, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
+import { VERSION } from "../../../../src/actors/util/version.ts";
+import type { RunResult } from "../../../../src/lab/run/mod.ts";
 import { scenario } from "../../../../src/lab.ts";
 import {
   findLogs,
@@ -39,23 +41,46 @@ async function twoRuns(root: string, seeds: readonly string[]): Promise<void> {
   }
 }
 
+/** Saves a run, edits it as if `version` had produced another result, and replays it. */
+async function replayEdited(
+  version: string | undefined,
+  edit: (saved: RunResult) => object,
+  ...options: string[]
+) {
+  await using dir = await tempDir();
+  await twoRuns(dir.path, ["1"]);
+  const { path } = await findRun(dir.path, "latest");
+  const rewrite = async (name: string, change: typeof edit): Promise<void> => {
+    const saved = JSON.parse(await readFile(join(path, name), "utf8"));
+    await writeFile(join(path, name), `${JSON.stringify({ ...saved, ...change(saved) })}\n`);
+  };
+  await rewrite("results.ndjson", edit);
+  if (version !== VERSION) await rewrite("verdict.json", () => ({ version }));
+  return await run(["replay", "latest", ...options], { cwd: dir.path });
+}
+
 describe("saved runs", () => {
-  it("replay as identical if an earlier release computed their figures differently", async () => {
-    await using dir = await tempDir();
-    await twoRuns(dir.path, ["1"]);
-    const file = join((await findRun(dir.path, "latest")).path, "results.ndjson");
-    const saved = JSON.parse(await readFile(file, "utf8"));
-    const replay = async (changes: object): Promise<string> => {
-      const stats = { ...saved.stats, samples: undefined, unavailable: 1 };
-      await writeFile(file, `${JSON.stringify({ ...saved, stats, ...changes })}\n`);
-      return (await run(["replay", "latest"], { cwd: dir.path })).stdout;
-    };
-    assert.match(await replay({}), /^identical to the original run/m);
-    const withoutTraffic = { stats: { ...saved.stats, traffic: undefined } };
-    assert.match(await replay(withoutTraffic), /^identical to the original run/m);
+  it("replay as identical if an earlier release had fewer or other figures", async () => {
+    const edits = [
+      ({ stats }: RunResult) => ({ stats: { ...stats, samples: undefined, unavailable: 1 } }),
+      ({ stats }: RunResult) => ({ stats: { ...stats, traffic: undefined } }),
+      ({ stats }: RunResult) => ({ stats: { ...stats, samples: {} } }),
+    ];
+    for (const edit of edits) {
+      assert.match((await replayEdited(undefined, edit)).stdout, /^identical to the original/m);
+    }
+  });
+
+  it("name the version as the reason if a replay differs, unless it is the same", async () => {
+    const edit = ({ stats }: RunResult) => ({ stats: { ...stats, epochs: stats.epochs + 1 } });
+    const older = `NOT identical to the original run: it was saved by troupe 0.1.0, and this is ` +
+      `troupe ${VERSION}\nA seed reproduces a run only with the same version.`;
+    assert.ok((await replayEdited("0.1.0", edit)).stdout.includes(older));
+    assert.ok((await replayEdited("0.1.0", edit, "--json")).stderr.includes(older));
+    assert.match((await replayEdited(undefined, edit)).stdout, /^NOT .* an earlier version of/m);
     assert.match(
-      await replay({ ms: saved.ms + 1 }),
-      /^NOT identical.*\n.*the version may be the cause/m,
+      (await replayEdited(VERSION, edit)).stdout,
+      /^NOT .* the scenario has changed\n$/m,
     );
   });
 
