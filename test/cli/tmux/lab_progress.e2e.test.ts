@@ -49,3 +49,20 @@ test("a burst of console output from a worker reaches the terminal completely", 
   await eventually("the recorded summary", async () => (await readOutput()).includes("2 runs sim"));
   assert.equal((await readOutput()).match(/called/g)?.length, 2000);
 });
+
+test("a system's console output keeps its colors above the progress bar", {
+  skip: NO_TERMINAL,
+}, async () => {
+  await using terminal = await Terminal.open();
+  await terminal.dir.write("s.yaml", "{ scenario: s, system: system.mjs, until: 1s }");
+  await terminal.dir.write(
+    "system.mjs",
+    `import { supervisor } from "${MAIN_MODULE}";
+    export const root = supervisor({}, []);
+    export const work = () => console.log({ answer: 42 });`,
+  );
+  const readOutput = await terminal.record();
+  await terminal.type(`env -u CI -u NO_COLOR TERM=xterm-256color ${TROUPE} run s.yaml`);
+  await eventually("the recorded output", async () => /answer.*}/.test(await readOutput()));
+  assert.ok((await readOutput()).includes("answer: \x1b[33m42"), await readOutput());
+});

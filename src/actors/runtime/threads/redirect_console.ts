@@ -13,10 +13,10 @@ const KEY = "troupe.console";
 
 type Print = (text: string) => void;
 
-/** Whether the console's output to each stream is redirected. */
+/** The color depth of each stream in bits. It is 0 if the stream is no terminal. */
 interface Streams {
-  readonly stdout: boolean;
-  readonly stderr: boolean;
+  readonly stdout: number;
+  readonly stderr: number;
 }
 
 /**
@@ -24,7 +24,7 @@ interface Streams {
  * Applies to this thread and to the threads that start later.
  */
 export function redirectConsole(print: Print): Disposable {
-  const streams = { stdout: process.stdout.isTTY === true, stderr: process.stderr.isTTY === true };
+  const streams = { stdout: colorDepthOf(process.stdout), stderr: colorDepthOf(process.stderr) };
   setEnvironmentData(KEY, streams);
   const original = { ...console };
   replaceConsole(streams, print);
@@ -58,17 +58,29 @@ export function isConsoleOutput(message: unknown): message is { readonly [KEY]: 
   return typeof message === "object" && message !== null && KEY in message;
 }
 
+function colorDepthOf(stream: typeof process.stdout | typeof process.stderr): number {
+  return stream.isTTY ? stream.getColorDepth?.() ?? 1 : 0;
+}
+
 function replaceConsole({ stdout, stderr }: Streams, print: Print): void {
   const { Console } = process.getBuiltinModule("node:console");
+  Object.assign(
+    console,
+    new Console(
+      stdout ? createTerminal(stdout, print) : process.stdout,
+      stderr ? createTerminal(stderr, print) : process.stderr,
+    ),
+  );
+}
+
+/** A console colors its values only for a stream that looks like a terminal. */
+function createTerminal(colorDepth: number, print: Print): NodeJS.WritableStream {
   const { Writable } = process.getBuiltinModule("node:stream");
-  const sink = new Writable({
+  const stream = new Writable({
     write(chunk, _encoding, done) {
       print(String(chunk).replace(/\n$/, ""));
       done();
     },
   });
-  Object.assign(
-    console,
-    new Console(stdout ? sink : process.stdout, stderr ? sink : process.stderr),
-  );
+  return Object.assign(stream, { isTTY: true, getColorDepth: () => colorDepth });
 }
