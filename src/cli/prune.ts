@@ -59,7 +59,9 @@ export async function prune(
       ofScenario: await pathExists(join(runs, name, RUN_FILES.schedule)),
     })),
   );
-  found.sort((a, b) => b.at - a.at || (a.name < b.name ? 1 : -1));
+  const places = await placeScenarioRuns(runs);
+  const placeOf = ({ name }: { readonly name: string }): number => places.get(name) ?? places.size;
+  found.sort((a, b) => placeOf(a) - placeOf(b) || b.at - a.at || (a.name < b.name ? 1 : -1));
   const old = [true, false].flatMap((kind) =>
     found.filter(({ ofScenario }) => ofScenario === kind).slice(newest)
   );
@@ -82,6 +84,15 @@ export async function prune(
     (wanted.size === 0 ? removed : left).push(name);
   }
   return { removed, bytes, left };
+}
+
+/**
+ * Returns the place of each scenario run in the list of `troupe runs`, by name. A folder's own time
+ * does not show the age of its run, because a report or `stale.txt` renews it.
+ */
+async function placeScenarioRuns(runs: string): Promise<Map<string, number>> {
+  const { listRunsIn } = await import("../lab/run_folder/read.ts");
+  return new Map((await listRunsIn(runs)).map(({ id }, place) => [id, place]));
 }
 
 /**

@@ -33,6 +33,17 @@ function keep(
   }
 }
 
+test("runs --prune keeps the newest scenario run although an older folder has changed", async () => {
+  await using dir = await tempDir();
+  const files = { "schedule.json": '{"v":1}', "verdict.json": "{}" };
+  keep(dir.path, { newer: files, older: files });
+  utimesSync(join(dir.path, RUNS, "older/schedule.json"), 1, 1);
+  utimesSync(join(dir.path, RUNS, "newer"), 2, 2);
+  writeFileSync(join(dir.path, RUNS, "older/stale.txt"), "");
+  await run(["runs", "--prune", "-n", "1"], { cwd: dir.path });
+  assert.deepEqual(readdirSync(join(dir.path, RUNS)), ["newer"]);
+});
+
 test("runs --prune counts scenario and cluster runs separately, and keeps user files without --downloads", async () => {
   await using dir = await tempDir();
   const common = "Every peer has this file.\n";
