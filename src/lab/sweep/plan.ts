@@ -14,6 +14,7 @@ import { parseScenario, type ReadScenario, type Schedule } from "../scenario/mod
 import { type Problem, ScenarioError } from "../scenario/problem.ts";
 import { decodeScenarioText, readLimited } from "../scenario/read_scenario.ts";
 import { type CodeSnapshot, CodeSnapshots } from "./code_snapshot.ts";
+import { combineOverrides } from "./overrides.ts";
 
 /**
  * One dimension of a parameter sweep, as a list of the settings to try. Each `--matrix key=a,b,c`
@@ -109,7 +110,7 @@ async function planFile(source: ScenarioSource, options: PlanOptions): Promise<S
     try {
       possible.push({
         settings,
-        planned: await planCombination(source, { ...set, ...settings }, options),
+        planned: await planCombination(source, await combineOverrides(set, settings), options),
       });
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { planSweep } from "../../../src/lab/sweep/mod.ts";
+import { combineOverrides } from "../../../src/lab/sweep/overrides.ts";
+import { tempDir } from "../../support/temp_dir.ts";
+
+type Overrides = Record<string, string>;
+
+async function paramsWith(set: Overrides, settings: Overrides): Promise<unknown> {
+  await using dir = await tempDir();
+  await dir.write("rules.mjs", "export default () => ({});");
+  await dir.write(
+    "s.yaml",
+    "scenario: s\ncluster: { policy: rules.mjs }\nparams: { retry: { tries: 0, pause: 0 } }",
+  );
+  const axes = Object.entries(settings).map(([key, value]) => [{ [key]: value }]);
+  const [setting] = await planSweep(["s.yaml"], { cwd: dir.path, axes, set });
+  return setting!.schedule.params;
+}
+
+test("an axis for a mapping and an axis for a key inside it both take effect", async () => {
+  const [inner, outer] = [{ "params.retry.tries": "1" }, { "params.retry": "{ pause: 10 }" }];
+  for (const settings of [{ ...inner, ...outer }, { ...outer, ...inner }]) {
+    assert.deepEqual(await paramsWith({}, settings), { retry: { tries: 1, pause: 10 } });
+  }
+});
+
+test("a value of a matrix wins over --set, whichever is nested in the other", async () => {
+  const set = { "params.retry.tries": "7", params: "{ retry: { tries: 8, pause: 9 } }" };
+  const retry = { tries: 1, pause: 9 };
+  assert.deepEqual(await paramsWith(set, { "params.retry.tries": "1" }), { retry });
+  assert.deepEqual(await paramsWith(set, { "params.retry": JSON.stringify(retry) }), { retry });
+});
+
+test("two axes that assign the same key are rejected", async () => {
+  await assert.rejects(
+    combineOverrides({}, { "params.retry.tries": "1", params: "{ retry: { tries: 2 } }" }),
+    /params\.retry\.tries is varied, but params=.* also sets it/,
+  );
+  await assert.rejects(
+    combineOverrides({}, { faults: "[{ at: 1s }]", "faults.0.at": "2s" }),
+    /faults\.0\.at is varied/,
+  );
+});
