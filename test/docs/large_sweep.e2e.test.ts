@@ -19,7 +19,8 @@ test("the guide's sweep can be extended, and GNU parallel's shards give the same
   const sandbox = await createSandbox(dir.path);
   const page = await readFile(new URL("docs/how-to/run_a_large_sweep.md", ROOT), "utf8");
   await dir.write("sweep.yaml", /^```yaml\n([^]*?)^```$/m.exec(page)![1]!);
-  const [direct, extend, shards, combine] = page.match(/^(parallel )?npx troupe .*/gm)!;
+  await dir.write("sweep.sh", /^exec .*/m.exec(page)![0].replace("npx ", ""));
+  const [direct, extend, shards, combine] = page.match(/^(npx troupe|parallel|sh) .*/gm)!;
   const print = async (line = "", type = typeHere): Promise<string> => {
     const { code, output, stdout } = await type(line.replace("npx ", ""), sandbox);
     assert.equal(code, 0, `$ ${line}\n${output}`);
@@ -30,7 +31,7 @@ test("the guide's sweep can be extended, and GNU parallel's shards give the same
   assert.ok((await print(extend)).includes(/^Reused .*/m.exec(page)![0]));
   await rm(join(dir.path, ".troupe"), { recursive: true });
   await print(shards, typeLine);
-  const combined = await print(combine);
-  assert.match(combined, /^Reused 12 of 12 runs\.$/m);
+  const combined = await print(combine, typeLine);
+  assert.match(combined, /^Reused 10 of 12 runs\.$/m);
   assert.equal(tableOf(combined), table);
 });

@@ -5,7 +5,7 @@ import { redirectConsole } from "../../actors/runtime/threads/redirect_console.t
 import { pluralize, printable } from "../../actors/util/text.ts";
 import type { RunResult, Verdict } from "../../lab/results/run_result.ts";
 import { formatSettings, RUN_FILES, type Shard } from "../../lab/run_folder/layout.ts";
-import type { Setting, SettingOutcome, SweepListener } from "../../lab/sweep/mod.ts";
+import type { ChangeUse, Setting, SettingOutcome, SweepListener } from "../../lab/sweep/mod.ts";
 import type { CommandContext } from "../commands/command.ts";
 import { applyInvocationToLine } from "../invocation.ts";
 import type { Output } from "../io.ts";
@@ -22,6 +22,14 @@ import { shortSummaryLines, summaryLines } from "./summary_lines.ts";
 import { describeTraceError } from "./trace_warning.ts";
 
 const BAR_ID = "runs";
+
+const CHANGE_CONSEQUENCES: Readonly<Record<ChangeUse, string>> = {
+  loaded: "Stopping, so that the results do not mix two versions. Repeat the command, or restore " +
+    "the file and continue with --reuse.",
+  "not loaded": "The results are those of the earlier version.",
+  unknown: "If the runs read this file, their results may mix two versions, so --reuse will " +
+    "ignore them.",
+};
 
 /** Shows one progress bar for the whole sweep, and prints each setting's summary above it. */
 export class SweepPrinter implements SweepListener, Disposable {
@@ -88,13 +96,9 @@ export class SweepPrinter implements SweepListener, Disposable {
     this.#printOnce(`${warning} Pass --no-trace to save only the results.`);
   }
 
-  onCodeChange(path: string, stopsSweep: boolean): void {
-    const consequence = stopsSweep
-      ? "Stopping, so that the results do not mix two versions. Repeat the command, or restore " +
-        "the file and continue with --reuse."
-      : "The results are those of the earlier version.";
+  onCodeChange(path: string, use: ChangeUse): void {
     const file = relative(this.#context.io.cwd, path);
-    this.#printOnce(`warning: ${file} changed during the run. ${consequence}`);
+    this.#printOnce(`warning: ${file} changed during the run. ${CHANGE_CONSEQUENCES[use]}`);
   }
 
   #printOnce(message: string): void {
@@ -158,7 +162,9 @@ export function printTotals(
   }
   if (reuse === true) {
     const reused = outcomes.reduce((sum, { verdict }) => sum + (verdict.reused ?? 0), 0);
+    const repeated = outcomes.reduce((sum, { repeated }) => sum + repeated, 0);
     lines.push(`Reused ${reused} of ${planned}.`);
+    if (repeated > 0) lines.push(`Repeated ${pluralize(repeated, "saved run")} as a check.`);
   }
   if (lines.length > 0) io.stdout.write(`\n${lines.join("\n")}\n`);
 }

@@ -62,7 +62,7 @@ export interface VerdictFile {
   readonly matrix?: MatrixMembership;
   /** Set by `--shard`. `seeds` then lists only the seeds of that shard. */
   readonly shard?: Shard;
-  /** Number of results that `--reuse` took from other saved runs. Absent if it took none. */
+  /** Number of saved results that `--reuse` took without running them again. Absent if 0. */
   readonly reused?: number;
 }
 
@@ -78,6 +78,8 @@ export interface InputsFile {
   /** The version of troupe. */
   readonly version: string;
   readonly mode: Mode;
+  /** `node` or `deno`. Absent for a simulation, whose results are the same on both. */
+  readonly runtime?: string;
   /** A hash of the schedule, without its thresholds and the location of its module. */
   readonly scenario: string;
   /** The thresholds that each result includes. Only a single run judges its own thresholds. */

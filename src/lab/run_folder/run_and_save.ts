@@ -22,6 +22,8 @@ import type { RunFolderWriter } from "./write.ts";
 /** Finished runs that take the place of new runs. */
 export interface ReusedRuns {
   readonly results: ReadonlyMap<string, RunResult>;
+  /** The seed that was simulated again to check the results. It does not count as reused. */
+  readonly checkedSeed: string | undefined;
   /** The paths of their existing traces, by seed. */
   readonly traces: ReadonlyMap<string, string>;
   /** The schedules that a scenario program produced in those runs. */
@@ -40,8 +42,6 @@ export interface RunAndSaveOptions {
   readonly trace?: boolean;
   /** Cancels the runs. The worst finished seed is still repeated, so that a report has a trace. */
   readonly signal?: AbortSignal;
-  /** Cancels the repeat of the worst seed. */
-  readonly repeatSignal?: AbortSignal;
   /** Path of the scenario file, as the user typed it. */
   readonly file?: string;
   /** The command that reruns all seeds. */
@@ -64,8 +64,11 @@ export interface RunAndSaveOptions {
   readonly run?: (
     options: RunOptions,
   ) => Promise<{ readonly result: RunResult; readonly schedule: Schedule }>;
-  /** Called after each run, with its worker. If it throws, the result and trace are dropped. */
-  readonly checkRun?: (worker: RunWorker | undefined) => void;
+  /**
+   * Called after each run, and before the repeat of the worst seed. It throws the reason of `signal`
+   * to drop the result and the trace.
+   */
+  readonly checkRun?: () => void;
   /** Called when no further seed needs a thread. */
   readonly onAllStarted?: () => void;
   readonly onResult?: (result: RunResult) => void;
@@ -107,15 +110,27 @@ export async function runAndSave(
   await queue.start(workers, (seed, worker) => runner.run(seed, worker, tracesAll, signal));
   options.onAllStarted?.();
   const results = await queue.finish();
-  const outcome = judgeRuns(runner.schedule, results, totalRuns, options);
+  const tracesWorst = trace && !tracesAll && seeds.length === totalRuns;
+  const worst = tracesWorst ? chooseTracedSeed(runner.schedule, results) : undefined;
+  const seedToRepeat = worst !== undefined && reused?.traces.has(worst) ? undefined : worst;
+  const isReused = ({ seed }: RunResult): boolean =>
+    reused !== undefined && reused.results.has(seed) && seed !== reused.checkedSeed &&
+    seed !== seedToRepeat;
+  const outcome = judgeRuns(
+    runner.schedule,
+    results,
+    totalRuns,
+    results.filter(isReused).length,
+    options,
+  );
   writer.finish(outcome.verdict, outcome.summary);
   // The remaining traces come last, so that a forced exit loses nothing else.
-  const worst = chooseTracedSeed(runner.schedule, results);
   if (tracesAll) {
     for (const { seed } of results) await runner.copyReusedTrace(seed);
-  } else if (trace && worst !== undefined && seeds.length === totalRuns) {
-    if (reused?.traces.has(worst)) await runner.copyReusedTrace(worst);
-    else await runner.repeatWithTrace(worst, workers);
+  } else if (seedToRepeat !== undefined) {
+    await runner.repeatWithTrace(seedToRepeat, workers);
+  } else if (worst !== undefined) {
+    await runner.copyReusedTrace(worst);
   }
   return outcome;
 }
@@ -132,6 +147,7 @@ function judgeRuns(
   schedule: Schedule,
   results: readonly RunResult[],
   totalRuns: number,
+  reused: number,
   options: RunAndSaveOptions,
 ): SavedOutcome {
   const { writer, seeds, mode, time, file, again, matrix, shard, called = writer.id } = options;
@@ -139,7 +155,6 @@ function judgeRuns(
   const thresholds = isPartial ? deferThresholds(schedule) : evaluateThresholds(schedule, results);
   const worst = findSeedToInspect(schedule, results);
   const seed = worst ?? results[0]?.seed ?? seeds[0];
-  const reused = results.filter(({ seed }) => options.reused?.results.has(seed)).length;
   const verdict: VerdictFile = {
     v: 1,
     name: schedule.name,
@@ -202,7 +217,7 @@ class SeedRunner {
     // Also check a run that threw, because an edited module may be the cause.
     await running.catch(() => {});
     try {
-      checkRun?.(worker);
+      checkRun?.();
     } catch (error) {
       await writer.deleteTrace(seed);
       throw error;
@@ -229,15 +244,14 @@ class SeedRunner {
   }
 
   async repeatWithTrace(seed: string, workers: RunWorkers): Promise<void> {
-    const { writer, repeatSignal } = this.#options;
+    const { signal, checkRun } = this.#options;
     workers.expect(1);
     using thread = await workers.acquire();
     try {
-      repeatSignal?.throwIfAborted();
-      await this.run(seed, thread.worker, true, repeatSignal);
+      checkRun?.();
+      await this.run(seed, thread.worker, true, undefined);
     } catch (error) {
-      if (!repeatSignal?.aborted) throw error;
-      await writer.deleteTrace(seed);
+      if (!signal?.aborted || error !== signal.reason) throw error;
     }
   }
 

@@ -1,42 +1,112 @@
-// Stops a sweep before it saves a result that may stem from edited code.
+// Decides what an edit of the code means for a sweep that is running.
 
-import type { RunWorker } from "../run/run_worker.ts";
+import { basename } from "node:path";
+import type { CodeSnapshot } from "./code_snapshot.ts";
+import { LoadWatcher } from "./load_watcher.ts";
 import type { SweepListener } from "./options.ts";
 import type { Setting } from "./plan.ts";
+import type { SourceFile } from "./source_file.ts";
 
-export class CodeGuard {
+/** How often the runs of a long setting check the files that troupe has not loaded. */
+const CHECK_INTERVAL_MS = 1_000;
+
+/**
+ * Only a file that troupe has seen loaded can stop a sweep. If the code may have read a changed
+ * file by itself, the sweep continues, but its results are not reusable.
+ */
+export class CodeGuard implements Disposable {
   readonly #listener: SweepListener;
-  readonly #controller = new AbortController();
-  /** The paths of the modules that each worker imported while they were unchanged. */
-  readonly #imported = new Map<RunWorker, Set<string>>();
-  /** Aborted when the sweep must stop. */
-  readonly signal: AbortSignal = this.#controller.signal;
+  readonly #snapshots: readonly CodeSnapshot[];
+  readonly #loads: LoadWatcher;
+  /** The changed files that a run may have read. A thread can keep them after they are restored. */
+  readonly #suspects = new Set<SourceFile>();
+  #hasLoadedEdit = false;
+  #lastCheckAt = performance.now();
 
-  constructor(listener: SweepListener) {
+  /** Create the guard before any thread that runs the plan. */
+  constructor(plan: readonly Setting[], listener: SweepListener) {
     this.#listener = listener;
+    const snapshots = plan.flatMap(({ code }) => code ?? []);
+    this.#snapshots = [...new Map(snapshots.map((code) => [code.path + code.hash, code])).values()];
+    this.#loads = new LoadWatcher(new Set(snapshots.flatMap(({ files }) => files)));
   }
 
-  /**
-   * Call this method after each run, with its worker.
-   *
-   * @throws the reason of `signal` if the run may have loaded a changed file
-   */
-  check({ code, mode, program }: Setting, worker: RunWorker | undefined): void {
-    if (code === undefined) return;
-    const changed = code.findChangedFile();
-    if (changed === undefined) {
-      if (worker) this.#imported.set(worker, new Set(this.#imported.get(worker)).add(code.path));
-      return;
+  /** Returns whether a thread has loaded an edited file. Call this method after each run. */
+  checkRun({ code }: Setting): boolean {
+    this.#hasLoadedEdit ||= this.#checkNewLoads();
+    if (this.#hasLoadedEdit) return true;
+    if (code !== undefined && performance.now() - this.#lastCheckAt >= CHECK_INTERVAL_MS) {
+      this.#checkUnseenFiles(code);
+      this.#warnOfEdit(code);
+      this.#lastCheckAt = performance.now();
     }
-    // A thread loads a module and its static imports once, and the current thread did so for the
-    // plan. A live run loads its policy or system on new threads.
-    const usesNewThreads = mode === "live" && program === undefined;
-    const wasImported = worker ? this.#imported.get(worker)?.has(code.path) : !usesNewThreads;
-    const suspect = wasImported ? code.findChangedLazyFile() : changed;
-    const ranOldCode = suspect === undefined;
-    if (!this.signal.aborted) this.#listener.onCodeChange(suspect ?? changed, !ranOldCode);
-    if (ranOldCode) return;
-    this.#controller.abort();
-    this.signal.throwIfAborted();
+    return false;
   }
+
+  /** Call this method after the last run of a setting. */
+  checkSetting({ code }: Setting): void {
+    if (code !== undefined) this.#checkUnseenFiles(code);
+  }
+
+  /** Warns of the edits that no run has loaded. Call this method after the last setting. */
+  checkSweep(): void {
+    if (this.#hasLoadedEdit) return;
+    for (const code of this.#snapshots) this.#warnOfEdit(code);
+  }
+
+  /** Returns why the results so far may not belong to the hash of the setting's code. */
+  findDoubt({ code }: Setting): string | undefined {
+    if (code === undefined) return undefined;
+    const suspect = this.#findSuspect(code);
+    if (suspect !== undefined) return `${basename(suspect.path)} changed during the sweep`;
+    if (!this.#loads.hasLoadedUnlistedFile) return undefined;
+    return "the sweep loaded a module whose path is not in the code";
+  }
+
+  /** Returns whether one of the modules that were loaded since the last check has changed. */
+  #checkNewLoads(): boolean {
+    const loaded = this.#loads.takeNewLoads();
+    if (loaded.length === 0) return false;
+    for (const code of this.#snapshots) {
+      const edited = findChanged(code.withImports(loaded, "certain"));
+      if (edited !== undefined) {
+        this.#listener.onCodeChange(edited.path, "loaded");
+        return true;
+      }
+    }
+    for (const code of this.#snapshots) this.#suspectChanges(code, loaded);
+    return false;
+  }
+
+  /** A named script that troupe has not loaded may be an output, a subprocess or data. */
+  #checkUnseenFiles(code: CodeSnapshot): void {
+    const scripts = code.list("named").filter((file) => !this.#loads.hasLoaded(file));
+    this.#suspectChanges(code, [...code.list("dynamic"), ...scripts]);
+  }
+
+  #suspectChanges(code: CodeSnapshot, modules: readonly SourceFile[]): void {
+    if (this.#findSuspect(code) !== undefined) return;
+    const changed = findChanged(code.withImports(modules, "possible"));
+    if (changed === undefined) return;
+    this.#suspects.add(changed);
+    this.#listener.onCodeChange(changed.path, "unknown");
+  }
+
+  #findSuspect({ files }: CodeSnapshot): SourceFile | undefined {
+    return files.find((file) => this.#suspects.has(file));
+  }
+
+  #warnOfEdit(code: CodeSnapshot): void {
+    if (this.#findSuspect(code) !== undefined) return;
+    const changed = findChanged(code.files);
+    if (changed !== undefined) this.#listener.onCodeChange(changed.path, "not loaded");
+  }
+
+  [Symbol.dispose](): void {
+    this.#loads[Symbol.dispose]();
+  }
+}
+
+function findChanged(files: readonly SourceFile[]): SourceFile | undefined {
+  return files.find((file) => file.hasChanged());
 }

@@ -1,167 +1,168 @@
-// Hashes a user's module and the local files that it imports, and detects later changes.
+// Finds and hashes the files that a user's module can load.
 
-import { createHash } from "node:crypto";
-import { readFileSync, realpathSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { basename, resolve } from "node:path";
+import { listPossiblePaths, resolveImport } from "./resolve_import.ts";
+import { scanImports, type ScannedImports } from "./scan_imports.ts";
+import { hashText, SourceFile } from "./source_file.ts";
 
-/** A relative path in an `import` or `export` declaration. */
-const STATIC_IMPORT = /\b(?:from|import)\s*["'](\.\.?\/[^"'`\n]+)["']/g;
-/** A relative path in `import()` or `require()`. */
-const DYNAMIC_IMPORT = /\b(?:import|require)\s*\(\s*["'`](\.\.?\/[^"'`\n]+)["'`]/g;
-/**
- * A script in a string, such as an argument of `moduleUrl()`. A file of another type may be a run's
- * output. A template literal counts only as an argument, because comments use backticks too.
- */
-const SCRIPT_PATH = /(?:["']|\(\s*`)([^"'`\n]+\.[cm]?[jt]s)["'`]/g;
 const PLACEHOLDER = /\$\{[^}]*\}/g;
 
-interface SourceFile {
-  readonly path: string;
-  /** The path without symlinks. */
-  readonly realPath: string;
-  readonly text: string;
-  readonly hash: string;
-  readonly staticSpecifiers: readonly string[];
-  /** The modules that can be loaded at any time after this file. */
-  readonly lazySpecifiers: readonly string[];
-  /** The file's size and times when it was last seen with this content. */
-  stamp: string;
+/** The files that one file refers to. */
+interface Dependencies {
+  /** The files that are certainly loaded together with it. */
+  readonly certain: readonly SourceFile[];
+  /** The files that may be loaded together with it, including the certain ones. */
+  readonly possible: readonly SourceFile[];
+  /** The targets of its `import()` and `require()`. */
+  readonly dynamic: readonly SourceFile[];
+  /** The scripts that it names in a string. */
+  readonly named: readonly SourceFile[];
+  /** Describes an import whose target troupe cannot determine. */
+  readonly unknownImport: string | undefined;
 }
 
-type ListPaths = (file: SourceFile) => string[];
-
-/** A module and its local imports, as they were when the sweep was planned. */
-export interface CodeSnapshot {
+/** A module and the files of the project that it can load, as they were when the sweep was planned. */
+export class CodeSnapshot {
   readonly path: string;
-  /** The code of the module itself. */
-  readonly text: string | undefined;
+  /** Starts with the module itself. */
+  readonly files: readonly SourceFile[];
   /** Covers the contents of the files, but not their location. */
   readonly hash: string;
-  /** Returns the path of a file that has since been edited or removed. */
-  findChangedFile(): string | undefined;
-  /** Like `findChangedFile`, but only for files that a thread may load later than the module. */
-  findChangedLazyFile(): string | undefined;
+  /** Describes an import that `files` and `hash` may not cover. */
+  readonly unknownImport: string | undefined;
+  readonly #graph: ReadonlyMap<SourceFile, Dependencies>;
+
+  constructor(path: string, graph: ReadonlyMap<SourceFile, Dependencies>) {
+    this.path = path;
+    this.files = [...graph.keys()];
+    this.hash = hashText(this.files.map(({ hash }) => hash).join());
+    this.unknownImport = [...graph.values()].find((one) => one.unknownImport)?.unknownImport;
+    this.#graph = graph;
+  }
+
+  /** The code of the module itself. */
+  get text(): string | undefined {
+    return this.files[0]?.text;
+  }
+
+  /** Returns those of `modules` that belong to this snapshot, with all their static imports. */
+  withImports(modules: readonly SourceFile[], certainty: "certain" | "possible"): SourceFile[] {
+    const files = new Set(modules.filter((module) => this.#graph.has(module)));
+    for (const file of files) {
+      for (const imported of this.#graph.get(file)![certainty]) files.add(imported);
+    }
+    return [...files];
+  }
+
+  /** Returns the files that the code refers to in the given way, without their imports. */
+  list(kind: "dynamic" | "named"): SourceFile[] {
+    return [...this.#graph.values()].flatMap((dependencies) => dependencies[kind]);
+  }
+}
+
+/** What a specifier of one snapshot can depend on. */
+interface Context {
+  /** The values for the placeholder in a path such as `./${params.algorithm}.js`. */
+  readonly values: readonly unknown[];
+  /** A further folder in which named scripts can be. */
+  readonly cwd?: string;
 }
 
 /** Reads each file once, as the module cache does. */
 export class CodeSnapshots {
-  readonly #files = new Map<string, SourceFile | undefined>();
+  readonly #byPath = new Map<string, SourceFile | undefined>();
+  readonly #scans = new Map<SourceFile, ScannedImports>();
+  /** The results of `resolveImport()`, by importer and specifier. */
+  readonly #resolved = new Map<string, Promise<string[] | "package">>();
 
-  /** @param params values for the placeholder in a path such as `./${params.algorithm}.js` */
-  take(path: string, params: Readonly<Record<string, unknown>> = {}): CodeSnapshot {
-    return this.#take(path, (file) => listLazyImports(file, Object.values(params)));
+  take(path: string, params: Readonly<Record<string, unknown>> = {}): Promise<CodeSnapshot> {
+    return this.#take(path, { values: Object.values(params) });
   }
 
   /** A scenario program can also name its policy relative to the working directory `cwd`. */
-  takeProgram(path: string, cwd: string): CodeSnapshot {
-    return this.#take(path, (file) => [
-      ...listLazyImports(file, []),
-      ...file.lazySpecifiers.map((name) => resolve(cwd, name)),
-    ]);
+  takeProgram(path: string, cwd: string): Promise<CodeSnapshot> {
+    return this.#take(path, { values: [], cwd });
   }
 
-  #take(path: string, listLazy: ListPaths): CodeSnapshot {
-    const listAll: ListPaths = (file) => [
-      ...listPossibleFiles(file, file.staticSpecifiers),
-      ...listLazy(file),
-    ];
-    const files = this.#collect([path], listAll);
-    // This option of a system bypasses the module cache.
-    const mayReloadAll = files.some(({ text }) => text.includes("freshModules"));
-    const lazyFiles = mayReloadAll ? files : this.#collect(files.flatMap(listLazy), listAll);
-    return {
-      path,
-      text: files[0]?.text,
-      hash: hashText(files.map(({ hash }) => hash).join()),
-      findChangedFile: () => files.find(hasChanged)?.path,
-      findChangedLazyFile: () => lazyFiles.find(hasChanged)?.path,
-    };
-  }
-
-  #collect(roots: readonly string[], listDependencies: ListPaths): SourceFile[] {
-    const files: SourceFile[] = [];
-    const paths = new Set(roots);
-    for (const candidate of paths) {
-      if (!this.#files.has(candidate)) this.#files.set(candidate, readSourceFile(candidate));
-      const file = this.#files.get(candidate);
-      if (file === undefined || files.some(({ realPath }) => realPath === file.realPath)) continue;
-      files.push(file);
-      for (const dependency of listDependencies(file)) paths.add(dependency);
+  async #take(path: string, context: Context): Promise<CodeSnapshot> {
+    const graph = new Map<SourceFile, Dependencies>();
+    const files = new Set(this.#read([path]));
+    for (const file of files) {
+      const dependencies = await this.#findDependencies(file, context);
+      graph.set(file, dependencies);
+      const { possible, dynamic, named } = dependencies;
+      for (const dependency of [...possible, ...dynamic, ...named]) files.add(dependency);
     }
-    return files;
+    return new CodeSnapshot(path, graph);
   }
-}
 
-export function hashText(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
-}
-
-function listLazyImports(file: SourceFile, values: readonly unknown[]): string[] {
-  const names = file.lazySpecifiers.flatMap((specifier) =>
-    specifier.includes("${")
-      ? values.map((value) => specifier.replace(PLACEHOLDER, () => String(value)))
-      : [specifier]
-  );
-  return listPossibleFiles(file, names);
-}
-
-/** Includes the files to which TypeScript, `moduleUrl()` and CommonJS resolve a specifier. */
-function listPossibleFiles(file: SourceFile, names: readonly string[]): string[] {
-  return names.flatMap((name) => [
-    name,
-    name.replace(/js$/, "ts"),
-    name.replace(/ts$/, "js"),
-    ...[".js", ".ts", "/index.js", "/index.ts"].map((ending) => name + ending),
-  ]).flatMap((name) => resolveFrom(file, name));
-}
-
-function matchPaths(text: string, pattern: RegExp): string[] {
-  return [...text.matchAll(pattern)].map((match) => match[1]!);
-}
-
-/** Deno resolves an import from the location of a symlink, and Node from its target. */
-function resolveFrom({ path, realPath }: SourceFile, name: string): string[] {
-  return [resolve(dirname(path), name), resolve(dirname(realPath), name)];
-}
-
-/** Returns undefined unless `path` is a readable file. */
-function readSourceFile(path: string): SourceFile | undefined {
-  const stamp = readStamp(path);
-  if (stamp === undefined) return undefined;
-  try {
-    // Git may check out the same file with other line endings on Windows.
-    const text = readFileSync(path, "utf8").replaceAll("\r\n", "\n");
+  async #findDependencies(file: SourceFile, { values, cwd }: Context): Promise<Dependencies> {
+    const scan = this.#scans.get(file) ?? scanImports(file.text);
+    this.#scans.set(file, scan);
+    const locateAll = (specifiers: readonly string[]): Promise<Import[]> =>
+      Promise.all(specifiers.map((specifier) => this.#locate(specifier, file, values)));
+    const statics = await locateAll(scan.staticImports);
+    const inert = await locateAll(scan.inertImports);
+    const dynamic = await locateAll(scan.dynamicImports);
+    // The target of a literal `import()` may be optional.
+    const required = [...statics, ...dynamic.filter(({ specifier }) => specifier.includes("${"))];
+    const missing = required.find(({ isFound }) => !isFound)?.specifier;
+    const target = scan.hasComputedImport ? "a computed path" : missing && `"${missing}"`;
+    const scripts = scan.namedScripts.flatMap((name) => fillPlaceholders(name, values));
     return {
-      path,
-      realPath: realpathSync(path),
-      text,
-      hash: hashText(text),
-      staticSpecifiers: matchPaths(text, STATIC_IMPORT),
-      lazySpecifiers: [
-        ...matchPaths(text, DYNAMIC_IMPORT),
-        ...matchPaths(text.replace(STATIC_IMPORT, ""), SCRIPT_PATH),
-      ],
-      stamp,
+      certain: listFiles(statics.filter(({ files }) => files.length === 1)),
+      possible: listFiles([...statics, ...inert]),
+      dynamic: listFiles(dynamic),
+      named: this.#read(scripts.flatMap((name) => [
+        ...listPossiblePaths(name, file),
+        ...cwd === undefined ? [] : [resolve(cwd, name)],
+      ])),
+      unknownImport: target && `${basename(file.path)} imports ${target}`,
     };
-  } catch {
-    return undefined;
+  }
+
+  async #locate(
+    specifier: string,
+    importer: SourceFile,
+    values: Context["values"],
+  ): Promise<Import> {
+    const targets = await Promise.all(
+      fillPlaceholders(specifier, values).map((name) => {
+        const key = `${importer.path}\0${name}`;
+        if (!this.#resolved.has(key)) this.#resolved.set(key, resolveImport(name, importer));
+        return this.#resolved.get(key)!;
+      }),
+    );
+    const files = this.#read(targets.flatMap((target) => target === "package" ? [] : target));
+    return { specifier, files, isFound: files.length > 0 || targets.includes("package") };
+  }
+
+  /** Returns the files that exist among `paths`. The paths of one file share a `SourceFile`. */
+  #read(paths: readonly string[]): SourceFile[] {
+    for (const path of paths) {
+      if (this.#byPath.has(path)) continue;
+      const file = SourceFile.read(path);
+      const first = file && (this.#byPath.get(file.realPath) ?? file);
+      this.#byPath.set(path, first);
+      if (first !== undefined) this.#byPath.set(first.realPath, first);
+    }
+    return [...new Set(paths.flatMap((path) => this.#byPath.get(path) ?? []))];
   }
 }
 
-function readStamp(path: string): string | undefined {
-  try {
-    const stats = statSync(path, { throwIfNoEntry: false });
-    return stats?.isFile() ? `${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}` : undefined;
-  } catch {
-    return undefined;
-  }
+interface Import {
+  readonly specifier: string;
+  /** The files of the project to which the specifier can refer. */
+  readonly files: readonly SourceFile[];
+  /** Also true for a package. */
+  readonly isFound: boolean;
 }
 
-/** Saving a file with the same content is no change. */
-function hasChanged(file: SourceFile): boolean {
-  if (readStamp(file.path) === file.stamp) return false;
-  const current = readSourceFile(file.path);
-  if (current?.hash !== file.hash) return true;
-  file.stamp = current.stamp;
-  return false;
+function listFiles(imports: readonly Import[]): SourceFile[] {
+  return imports.flatMap(({ files }) => files);
+}
+
+function fillPlaceholders(specifier: string, values: readonly unknown[]): string[] {
+  if (!specifier.includes("${")) return [specifier];
+  return values.map((value) => specifier.replace(PLACEHOLDER, () => String(value)));
 }

@@ -1,14 +1,15 @@
 // Decides whether two runs have the same inputs, and whether they had the same result.
 
 import { basename } from "node:path";
+import { RUNTIME } from "../../actors/runtime/core/platform.ts";
 import { VERSION } from "../../actors/util/version.ts";
 import { formatCheckName } from "../checks/evaluate.ts";
 import type { RunResult } from "../results/run_result.ts";
 import type { InputsFile } from "../run_folder/layout.ts";
 import { scheduleForEachRun } from "../run_folder/overall.ts";
 import { listIncludedTerms } from "../statistics/peer_groups.ts";
-import { hashText } from "./code_snapshot.ts";
 import type { Setting } from "./plan.ts";
+import { hashText } from "./source_file.ts";
 
 export function describeInputs({ schedule, mode, code, matrix, allSeeds }: Setting): InputsFile {
   const { system, cluster, checks } = scheduleForEachRun(schedule, allSeeds.length);
@@ -27,6 +28,7 @@ export function describeInputs({ schedule, mode, code, matrix, allSeeds }: Setti
     v: 1,
     version: VERSION,
     mode,
+    ...(mode === "live" && { runtime: RUNTIME }),
     scenario: hashText(JSON.stringify(scenario, keepInfinity)),
     thresholds: checks.filter(({ check }) => check === "stat").map(formatCheckName),
     ...(code && { code: code.hash }),
@@ -46,6 +48,7 @@ export function explainDifference(
   if (saved === undefined) return "they do not record their inputs, as in troupe 0.8.0 and earlier";
   if (saved.version !== wanted.version) return `they were saved by troupe ${saved.version}`;
   if (saved.mode !== wanted.mode) return `they ran with --${saved.mode}`;
+  if (saved.runtime !== wanted.runtime) return "they ran live on another JavaScript runtime";
   if (saved.scenario !== wanted.scenario) return "the scenario or its settings have changed";
   if (saved.code !== wanted.code) return "the module or a file that it imports has changed";
   if (String(saved.thresholds) !== String(wanted.thresholds)) {

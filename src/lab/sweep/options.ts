@@ -32,9 +32,12 @@ export interface SweepListener {
   /** Called for each saved setting, in the order of the plan. */
   onOutcome(outcome: SettingOutcome): void;
   onTraceError(path: string, message: string): void;
-  /** Called after each run whose code has changed on disk since the sweep was planned. */
-  onCodeChange(path: string, stopsSweep: boolean): void;
+  /** Called, maybe repeatedly, for a file that has changed since the sweep was planned. */
+  onCodeChange(path: string, use: ChangeUse): void;
 }
+
+/** Whether a run loaded the changed version of a file. Only `"loaded"` stops the sweep. */
+export type ChangeUse = "loaded" | "not loaded" | "unknown";
 
 /** Omits the results, so that a setting needs little memory once it is saved. */
 export interface SettingOutcome extends Omit<SavedOutcome, "results"> {
@@ -43,6 +46,8 @@ export interface SettingOutcome extends Omit<SavedOutcome, "results"> {
   readonly folder: string;
   /** Whether a signal cancelled some of the runs, or changed code stopped the runs or the trace. */
   readonly isInterrupted: boolean;
+  /** The number of saved runs that were simulated again, which do not count as reused. */
+  readonly repeated: number;
   readonly recorded: RecordedUnits;
   /** Whether an error may have stopped a run before it recorded its samples. */
   readonly hasStoppedRun: boolean;

@@ -172,17 +172,18 @@ async function planCombination(
   const first = options.seed ?? runs.seed ?? 1;
   const count = options.runs ?? (options.seed === undefined ? runs.count : undefined) ?? 1;
   const seeds = Array.from({ length: count }, (_, i) => String(first + i));
-  const toSetting = (schedule: Schedule, mode: Mode): Setting => {
+  const toSetting = async (schedule: Schedule, mode: Mode): Promise<Setting> => {
     const module = schedule.system ?? schedule.cluster.policy;
-    const ofModule = module === undefined ? undefined : snapshots.take(module, schedule.params);
-    const code = program ? snapshots.takeProgram(path, options.cwd) : ofModule;
+    let code: CodeSnapshot | undefined;
+    if (program !== undefined) code = await snapshots.takeProgram(path, options.cwd);
+    else if (module !== undefined) code = await snapshots.take(module, schedule.params);
     return { file, bytes, schedule, program, code, mode, seeds, allSeeds: seeds, set, warnings };
   };
   const mode = options.mode ?? runs.mode ?? "sim";
-  if (without === undefined) return [toSetting(schedule, mode)];
+  if (without === undefined) return [await toSetting(schedule, mode)];
   // Real threads do not support mutants.
   const variantMode = without.schedule.cluster.mutant === undefined ? mode : "sim";
-  return [toSetting(without.schedule, variantMode), toSetting(schedule, mode)];
+  return [await toSetting(without.schedule, variantMode), await toSetting(schedule, mode)];
 }
 
 type ParsedSource = ReadScenario & Pick<Setting, "program">;

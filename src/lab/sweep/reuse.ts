@@ -15,12 +15,12 @@ import { scheduleForEachRun } from "../run_folder/overall.ts";
 import type { RunFolder } from "../run_folder/read.ts";
 import { chooseTracedSeed, type ReusedRuns } from "../run_folder/run_and_save.ts";
 import type { Schedule } from "../scenario/mod.ts";
-import type { CodeGuard } from "./code_guard.ts";
 import { isSameResult } from "./inputs.ts";
 import type { SweepOptions } from "./options.ts";
 import { canUseWorkers, type Setting } from "./plan.ts";
 import {
   findSavedResults,
+  listFoldersOfModule,
   listSavedFolders,
   markStale,
   type SavedFolder,
@@ -39,19 +39,22 @@ interface Candidate {
   mismatch: string | undefined;
 }
 
+interface ReuseOptions extends SweepOptions {
+  /** Called after each repeat. It throws if the sweep must drop the result. */
+  checkRun(setting: Setting): void;
+}
+
 /** Until `prepare()` has been called, nothing is reused. */
 export class Reuse implements AsyncDisposable {
-  readonly #options: SweepOptions;
-  readonly #guard: CodeGuard;
+  readonly #options: ReuseOptions;
   readonly #candidates = new Map<Setting, Candidate>();
   /** The settings that have unusable results, by reason. */
   readonly #rejected = new Map<string, Setting[]>();
   /** Holds the traces of the repeats. After a kill, `troupe runs --prune` can delete it. */
   readonly #temporaryFolder: string;
 
-  constructor(options: SweepOptions, guard: CodeGuard) {
+  constructor(options: ReuseOptions) {
     this.#options = options;
-    this.#guard = guard;
     this.#temporaryFolder = join(options.root, RUNS_FOLDER, `reuse-${randomUUID()}`);
   }
 
@@ -67,6 +70,7 @@ export class Reuse implements AsyncDisposable {
     );
     await this.#repeatSamples(simulated, workers);
     if (signal.aborted) return;
+    const stale = new Map<SavedFolder, string>();
     for (const { setting } of simulated) {
       // A change can affect few seeds, so a matching sample of the same module proves little.
       const mismatch = simulated.find((other) =>
@@ -76,8 +80,10 @@ export class Reuse implements AsyncDisposable {
       const reason = `${mismatch}, so an import has changed or the code is not deterministic`;
       this.#candidates.delete(setting);
       this.#reject(setting, reason);
-      await markStale(setting, saved, reason);
+      for (const folder of listFoldersOfModule(setting, saved)) stale.set(folder, reason);
     }
+    // Otherwise, a later check could repeat an unaffected seed, and accept the stale results.
+    for (const [{ folder }, reason] of stale) markStale(folder.path, reason);
     for (const [reason, settings] of this.#rejected) listener.onNotReused(settings, reason);
   }
 
@@ -108,7 +114,8 @@ export class Reuse implements AsyncDisposable {
         if (trace !== undefined && existsSync(trace)) traces.set(seed, trace);
       }
     }
-    return { results, traces, schedules };
+    const checkedSeed = setting.mode === "sim" ? sample.seed : undefined;
+    return { results, checkedSeed, traces, schedules };
   }
 
   async #addCandidate(setting: Setting, saved: readonly SavedFolder[]): Promise<void> {
@@ -161,9 +168,7 @@ export class Reuse implements AsyncDisposable {
         const options = { seed, mode: "sim", signal, ...tracing } as const;
         return (await setting.program?.run(options))?.result ?? runSchedule(schedule, options);
       });
-    const { traceError, ...result } = await running.finally(() =>
-      this.#guard.check(setting, worker)
-    );
+    const { traceError, ...result } = await running.finally(() => this.#options.checkRun(setting));
     if (traceError !== undefined) listener.onTraceError(tracePath!, traceError);
     if (isSameResult(result, sample)) return;
     candidate.mismatch = `seed ${seed} of "${schedule.name}" now has a different result`;

@@ -14,6 +14,7 @@ import { describeInputs } from "./inputs.ts";
 import type { SettingOutcome, SweepOptions } from "./options.ts";
 import { canUseWorkers, type Setting } from "./plan.ts";
 import { Reuse } from "./reuse.ts";
+import { markStale } from "./saved_results.ts";
 
 /**
  * Runs and saves each setting, and returns the outcomes in order. A setting starts as soon as the
@@ -26,11 +27,27 @@ export async function runSweep(
   plan: readonly Setting[],
   options: SweepOptions,
 ): Promise<SettingOutcome[]> {
+  if (plan.length === 0) return [];
   await using sweep = new Sweep(plan, options);
   return await sweep.run();
 }
 
 type Ending = { readonly outcome: SettingOutcome } | { readonly error: unknown };
+
+/** The reason of the signal that cancels the runs of a setting. */
+class Stop extends Error {
+  /**
+   * - `"interrupt"`: the caller's signal. Finished runs are saved, and get their trace.
+   * - `"edit"`: a thread has loaded an edited file. Finished runs are saved.
+   * - `"failure"`: an earlier setting threw, or failed under `bail`. Nothing is saved.
+   */
+  readonly kind: "interrupt" | "edit" | "failure";
+
+  constructor(kind: Stop["kind"]) {
+    super(`The sweep was stopped (${kind})`);
+    this.kind = kind;
+  }
+}
 
 class Sweep implements AsyncDisposable {
   readonly #plan: readonly Setting[];
@@ -38,19 +55,17 @@ class Sweep implements AsyncDisposable {
   readonly #workers: RunWorkers;
   readonly #guard: CodeGuard;
   readonly #reuse: Reuse;
-  /** Aborted when an error or `bail` has ended the sweep. Later settings are then deleted. */
-  readonly #ended = new AbortController();
-  readonly #runSignal: AbortSignal;
-  readonly #repeatSignal: AbortSignal;
+  /** One for each setting, in order. Only `#stop()` aborts them. */
+  readonly #controllers: ReadonlyMap<Setting, AbortController>;
   readonly #folders = new Map<Setting, string>();
   readonly #unwanted = new Set<Setting>();
   readonly #outcomes: SettingOutcome[] = [];
+  readonly #interrupt = (): void => this.#stop("interrupt");
   #failure: { readonly error: unknown } | undefined;
-  /** Whether a setting will end the sweep when its turn comes. */
-  #isEnding = false;
   #matrixId = "";
   #lastStartMs = 0;
 
+  /** @param plan at least one setting */
   constructor(plan: readonly Setting[], options: SweepOptions) {
     this.#plan = plan;
     this.#options = options;
@@ -58,12 +73,17 @@ class Sweep implements AsyncDisposable {
       estimateMemory(schedule, "sim")
     );
     this.#workers = new RunWorkers(options.jobs, largest([0, ...memory]));
-    this.#guard = new CodeGuard(options.listener);
-    this.#repeatSignal = AbortSignal.any([this.#ended.signal, this.#guard.signal]);
-    this.#runSignal = AbortSignal.any([this.#ended.signal, this.#guard.signal, options.signal]);
+    this.#guard = new CodeGuard(plan, options.listener);
+    this.#controllers = new Map(plan.map((setting) => [setting, new AbortController()]));
     // Each run in progress adds a listener.
-    setMaxListeners(0, this.#repeatSignal, this.#runSignal);
-    this.#reuse = new Reuse({ ...options, signal: this.#runSignal }, this.#guard);
+    for (const { signal } of this.#controllers.values()) setMaxListeners(0, signal);
+    if (options.signal.aborted) this.#interrupt();
+    options.signal.addEventListener("abort", this.#interrupt);
+    this.#reuse = new Reuse({
+      ...options,
+      signal: this.#signalOf(plan[0]!),
+      checkRun: (setting) => this.#checkRun(setting),
+    });
   }
 
   async run(): Promise<SettingOutcome[]> {
@@ -77,7 +97,7 @@ class Sweep implements AsyncDisposable {
       // With `bail`, the setting may be unwanted, and an infinite loop on this thread cannot be
       // cancelled.
       if (!workers.isParallel || !canUseWorkers(setting) || this.#options.bail) await reported;
-      if (this.#isEnding || this.#runSignal.aborted) break;
+      if (this.#signalOf(setting).aborted) break;
       await new Promise<void>((onAllStarted) => {
         const ending = this.#runSetting(setting, onAllStarted);
         reported = reported.then(async () => this.#report(setting, await ending));
@@ -85,9 +105,39 @@ class Sweep implements AsyncDisposable {
       if (!canUseWorkers(setting)) await reported;
     }
     await reported;
+    this.#guard.checkSweep();
     await this.#deleteUnwanted();
     if (this.#failure !== undefined) throw this.#failure.error;
     return this.#outcomes;
+  }
+
+  /** Cancels the settings from the index `first` on. Those that have not started never start. */
+  #stop(kind: Stop["kind"], first: number = 0): void {
+    const reason = new Stop(kind);
+    for (const controller of [...this.#controllers.values()].slice(first)) controller.abort(reason);
+  }
+
+  #signalOf(setting: Setting): AbortSignal {
+    return this.#controllers.get(setting)!.signal;
+  }
+
+  #whyStopped(setting: Setting): Stop["kind"] | undefined {
+    return (this.#signalOf(setting).reason as Stop | undefined)?.kind;
+  }
+
+  /** @throws the reason of the setting's signal if the result of a run must be dropped */
+  #checkRun(setting: Setting): void {
+    const hasLoadedEdit = this.#guard.checkRun(setting);
+    if (hasLoadedEdit) this.#stop("edit");
+    this.#markIfDoubtful(setting);
+    if (hasLoadedEdit || this.#whyStopped(setting) === "failure") {
+      this.#signalOf(setting).throwIfAborted();
+    }
+  }
+
+  #markIfDoubtful(setting: Setting): void {
+    const [folder, doubt] = [this.#folders.get(setting), this.#guard.findDoubt(setting)];
+    if (folder !== undefined && doubt !== undefined) markStale(folder, doubt);
   }
 
   async #runSetting(setting: Setting, onAllStarted: () => void): Promise<Ending> {
@@ -95,13 +145,11 @@ class Sweep implements AsyncDisposable {
       (outcome) => ({ outcome }),
       (error: unknown) => ({ error }),
     );
-    this.#isEnding ||= this.#endsSweep(ending);
+    if ("error" in ending || (this.#options.bail && ending.outcome.verdict.verdict === "fail")) {
+      this.#stop("failure", this.#plan.indexOf(setting) + 1);
+    }
     onAllStarted();
     return ending;
-  }
-
-  #endsSweep(ending: Ending): boolean {
-    return "error" in ending || (this.#options.bail && ending.outcome.verdict.verdict === "fail");
   }
 
   async #saveSetting(setting: Setting, onAllStarted: () => void): Promise<SettingOutcome> {
@@ -137,21 +185,24 @@ class Sweep implements AsyncDisposable {
       totalRuns: setting.allSeeds.length,
       // The table of one shard would look like the table of the experiment.
       matrix: matrix && shard === undefined ? { id: this.#matrixId, ...matrix } : undefined,
-      signal: this.#runSignal,
-      repeatSignal: this.#repeatSignal,
-      checkRun: (worker) => this.#guard.check(setting, worker),
+      signal: this.#signalOf(setting),
+      checkRun: () => this.#checkRun(setting),
       onAllStarted,
       onResult(result) {
         if (!reused?.results.has(result.seed)) listener.onResult(result);
       },
       onTraceError: (path, message) => listener.onTraceError(path, message),
     });
+    this.#guard.checkSetting(setting);
+    this.#markIfDoubtful(setting);
+    const stop = this.#whyStopped(setting);
+    const savedRuns = results.filter(({ seed }) => reused?.results.has(seed)).length;
     return {
       ...outcome,
       setting,
       folder: writer.path,
-      isInterrupted: this.#guard.signal.aborted ||
-        (this.#runSignal.aborted && results.length < seeds.length),
+      isInterrupted: stop === "edit" || (stop !== undefined && results.length < seeds.length),
+      repeated: savedRuns - (outcome.verdict.reused ?? 0),
       recorded: listRecorded(results),
       hasStoppedRun: results.some(stoppedEarly),
     };
@@ -161,11 +212,10 @@ class Sweep implements AsyncDisposable {
   #report(setting: Setting, ending: Ending): void {
     const isEmpty = "outcome" in ending && ending.outcome.summary === undefined;
     const followsInterruption = this.#outcomes.some(({ isInterrupted }) => isInterrupted);
-    if (this.#ended.signal.aborted || (isEmpty && followsInterruption)) {
+    if (this.#failure !== undefined || (isEmpty && followsInterruption)) {
       this.#unwanted.add(setting);
       return;
     }
-    if (this.#endsSweep(ending)) this.#ended.abort();
     if ("error" in ending) {
       this.#failure = ending;
       return;
@@ -186,6 +236,8 @@ class Sweep implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#options.signal.removeEventListener("abort", this.#interrupt);
+    this.#guard[Symbol.dispose]();
     await this.#workers[Symbol.asyncDispose]();
     await this.#reuse[Symbol.asyncDispose]();
   }

@@ -1,9 +1,9 @@
 // Finds the saved results whose inputs equal those of a setting.
 
-import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { toError } from "../../actors/mod.ts";
+import { VERSION } from "../../actors/util/version.ts";
 import type { RunResult } from "../results/run_result.ts";
 import { type InputsFile, RUN_FILES } from "../run_folder/layout.ts";
 import { listRuns, type RunFolder } from "../run_folder/read.ts";
@@ -13,6 +13,8 @@ import type { Setting } from "./plan.ts";
 export interface SavedFolder {
   readonly folder: RunFolder;
   readonly name: string;
+  /** The path of its system or policy in this copy of the project. */
+  readonly module: string | undefined;
   readonly inputs: InputsFile | undefined;
   readonly isStale: boolean;
 }
@@ -36,7 +38,8 @@ export async function listSavedFolders(root: string): Promise<SavedFolder[]> {
     const schedule = await folder.schedule().catch(() => undefined);
     if (schedule === undefined) continue;
     const isStale = existsSync(join(folder.path, RUN_FILES.stale));
-    saved.push({ folder, name: schedule.name, inputs: await folder.inputs(), isStale });
+    const module = schedule.system ?? schedule.cluster?.policy;
+    saved.push({ folder, name: schedule.name, module, inputs: await folder.inputs(), isStale });
   }
   return saved;
 }
@@ -47,13 +50,15 @@ export async function findSavedResults(
   saved: readonly SavedFolder[],
 ): Promise<SavedResults> {
   const wanted = describeInputs(setting);
+  const unknownImport = setting.code?.unknownImport;
+  const unknownCode = unknownImport && `${unknownImport}, which troupe cannot check for changes`;
   const seeds = new Set(setting.seeds);
   const found = new Map<string, RunResult>();
   const sources = new Map<string, RunFolder>();
   const ignored = new Map<RunFolder, string>();
   let conflict: string | undefined;
   for (const { folder, name, inputs, isStale } of saved) {
-    const reason = explainDifference(inputs, wanted) ??
+    const reason = explainDifference(inputs, wanted) ?? unknownCode ??
       (isStale ? `an earlier check marked their folders with ${RUN_FILES.stale}` : undefined);
     if (reason !== undefined) {
       const isRelated = name === setting.schedule.name || inputs?.scenario === wanted.scenario;
@@ -94,19 +99,21 @@ function mayHaveAnySeed(folder: RunFolder, seeds: ReadonlySet<string>): boolean 
   }
 }
 
-/**
- * Excludes the saved results of a setting from later reuse. Otherwise, the next check could
- * repeat a new seed, and accept the stale results along with it.
- */
-export async function markStale(
-  setting: Setting,
+/** Returns the folders with simulated results of the setting's module, for any settings. */
+export function listFoldersOfModule(
+  { code }: Setting,
   saved: readonly SavedFolder[],
-  reason: string,
-): Promise<void> {
-  const wanted = describeInputs(setting);
-  for (const { folder, inputs, isStale } of saved) {
-    if (isStale || explainDifference(inputs, wanted) !== undefined) continue;
-    const text = `troupe run --reuse ignores this folder: ${reason}.\n`;
-    await writeFile(join(folder.path, RUN_FILES.stale), text);
+): SavedFolder[] {
+  return saved.filter(({ module, inputs }) =>
+    inputs?.version === VERSION && inputs.mode === "sim" &&
+    (inputs.code === code?.hash || (module !== undefined && module === code?.path))
+  );
+}
+
+/** Excludes the results in the run folder `path` from later reuse. */
+export function markStale(path: string, reason: string): void {
+  const file = join(path, RUN_FILES.stale);
+  if (!existsSync(file)) {
+    writeFileSync(file, `troupe run --reuse ignores this folder: ${reason}.\n`);
   }
 }

@@ -2,12 +2,23 @@ import assert from "node:assert/strict";
 import { symlink } from "node:fs/promises";
 import { basename, extname, join } from "node:path";
 import { test } from "node:test";
-import { CodeSnapshots } from "../../../src/lab/sweep/code_snapshot.ts";
+import { type CodeSnapshot, CodeSnapshots } from "../../../src/lab/sweep/code_snapshot.ts";
 import { planSweep } from "../../../src/lab/sweep/mod.ts";
+import type { SourceFile } from "../../../src/lab/sweep/source_file.ts";
 import { type TempDir, tempDir } from "../../support/temp_dir.ts";
 
 const LAB = new URL(`../../../src/lab${extname(import.meta.url)}`, import.meta.url);
 const POLICY = "export default () => ({});";
+
+const namesOf = (files: readonly SourceFile[]): string[] => files.map(({ path }) => basename(path));
+
+/** Returns the snapshot of the module `text`, beside the files a.js, b.js and b.ts. */
+async function snapshotOf(text: string): Promise<CodeSnapshot> {
+  await using dir = await tempDir();
+  for (const name of ["a.js", "b.js", "b.ts"]) await dir.write(name, "");
+  await dir.write("main.js", text);
+  return await new CodeSnapshots().take(join(dir.path, "main.js"), { name: "a" });
+}
 
 /** Asserts that both a running sweep and `--reuse` notice an edit of the file `edited`. */
 async function assertNoticesEdit(dir: TempDir, scenario: string, edited: string): Promise<void> {
@@ -15,7 +26,8 @@ async function assertNoticesEdit(dir: TempDir, scenario: string, edited: string)
   const [before] = await planSweep([scenario], options);
   await dir.write(edited, `${POLICY} // edited`);
   const [after] = await planSweep([scenario], options);
-  assert.equal(basename(before!.code!.findChangedFile() ?? ""), basename(edited));
+  const changed = before!.code!.files.find((file) => file.hasChanged());
+  assert.equal(basename(changed?.path ?? ""), basename(edited));
   assert.notEqual(after!.code!.hash, before!.code!.hash);
 }
 
@@ -42,10 +54,10 @@ test("a sweep notices an edit of an actor module, however the system locates it"
     await using dir = await tempDir();
     await dir.write("worker.js", "");
     await dir.write("system.js", `fromModule(${location});`);
-    const before = new CodeSnapshots().take(join(dir.path, "system.js"));
+    const before = await new CodeSnapshots().take(join(dir.path, "system.js"));
     await dir.write("worker.js", "edited");
-    const after = new CodeSnapshots().take(join(dir.path, "system.js"));
-    assert.equal(before.findChangedLazyFile(), join(dir.path, "worker.js"), location);
+    const after = await new CodeSnapshots().take(join(dir.path, "system.js"));
+    assert.deepEqual(namesOf(before.list("named")), ["worker.js"], location);
     assert.notEqual(after.hash, before.hash, location);
   }
 });
@@ -60,15 +72,37 @@ test("a sweep notices an edit of a file that a policy in a symlinked folder impo
   for (const path of Object.values(importedBy)) await assertNoticesEdit(dir, "s.yaml", path);
 });
 
-test("a static import counts as lazy if the code can also load it later", async () => {
-  const lazyUses = ['import("./a.js")', 'require("./a")', 'new URL("b.js")', "freshModules: true"];
-  for (const use of ["", ...lazyUses]) {
-    await using dir = await tempDir();
-    await dir.write("main.js", `import type { A } from "./a.js"; ${use} // See \`b.js\`.`);
-    await dir.write("a.js", "");
-    await dir.write("b.js", 'import "./a.js";');
-    const code = new CodeSnapshots().take(join(dir.path, "main.js"));
-    await dir.write("a.js", "edited");
-    assert.equal(code.findChangedLazyFile(), use ? join(dir.path, "a.js") : undefined, use);
+test("only an import declaration with one target is certain to load with its module", async () => {
+  const certain = ['import "./a.js";', 'const quote = /["`]/; export { a } from "./a"; // `'];
+  const uncertain = [
+    'import type { A } from "./a.js";',
+    '// import "./a.js";',
+    'const page = `<script>\nimport data from "./a.js";</script>`;',
+    'import "./b.js";',
+  ];
+  for (const text of [...certain, ...uncertain]) {
+    const code = await snapshotOf(text);
+    const main = code.files.slice(0, 1);
+    assert.equal(code.withImports(main, "certain").length > 1, certain.includes(text), text);
+    assert.ok(code.withImports(main, "possible").length > 1, text);
+  }
+});
+
+test("a snapshot reports an import whose target it cannot determine", async () => {
+  const unknownByText = {
+    "import(name)": "a computed path",
+    'require("./" + name)': "a computed path",
+    "import(`./${name}.mjs`)": '"./${name}.mjs"',
+    'import "./view.js"': '"./view.js"',
+    "import(`./${params.name}.js`)": undefined,
+    'import(new URL("./a.js", import.meta.url))': undefined,
+    'require("./optional.js")': undefined,
+    'import "node:fs"; import "fs"; import "troupe/lab"; import "npm:a"': undefined,
+    '// import(name), as copied from "elsewhere"': undefined,
+    "const rules = { require(quorum) {} }; rules.require(3)": undefined,
+  };
+  for (const [text, target] of Object.entries(unknownByText)) {
+    const { unknownImport } = await snapshotOf(text);
+    assert.equal(unknownImport, target && `main.js imports ${target}`, text);
   }
 });

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { appendFile, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { test } from "node:test";
 import { keyedRandom } from "../../../src/actors/mod.ts";
 import { findRun, listRuns } from "../../../src/lab/run_folder/mod.ts";
+import { ON_DENO } from "../../docs/troupe.ts";
 import { copyRuns, createProject, describeSweep, FILES, parseLines, troupe } from "./support.ts";
 
 const SWEEP = "run s.yaml --jobs 1 --runs 4 --matrix params.size=1,2";
@@ -24,7 +26,7 @@ test("random sweeps in interrupted, damaged and edited shards combine to a direc
       }`;
     await using combined = await createProject();
     const count = 1 + random.below(4);
-    let reusable = 0;
+    const reusable: string[] = [];
     for (let index = 1; index <= count; index++) {
       const edit = EDITS[random.below(3 * EDITS.length)];
       await using machine = await createProject(edit);
@@ -39,7 +41,7 @@ test("random sweeps in interrupted, damaged and edited shards combine to a direc
           await truncate(results, Math.max(0, (await readFile(results)).length - 10));
           await rm(join(folder.path, "verdict.json"));
         }
-        if (edit === undefined) reusable += (await folder.results()).length;
+        if (edit === undefined) reusable.push(...(await folder.results()).map(({ name }) => name));
       }
       if (folders.length > 0) await copyRuns(machine, combined);
     }
@@ -47,8 +49,13 @@ test("random sweeps in interrupted, damaged and edited shards combine to a direc
     const direct = await troupe(combined, `${sweep} --jobs 1`);
     assert.deepEqual(await describeSweep(combined, reusing), await describeSweep(combined, direct));
     const reused = parseLines(reusing).reduce((sum, { reused = 0 }) => sum + reused, 0);
-    assert.equal(reused, reusable, `seed ${seed}: ${reusing.stderr}`);
-    reusedInAll += reused;
+    // One saved run of each setting is repeated.
+    assert.equal(
+      reused,
+      reusable.length - new Set(reusable).size,
+      `seed ${seed}: ${reusing.stderr}`,
+    );
+    reusedInAll += reusable.length;
   }
   assert.ok(reusedInAll > 20);
 });
@@ -59,7 +66,52 @@ test("--reuse repeats one seed of each setting, and runs only new seeds and sett
   assert.equal((await troupe(dir, `${SWEEP} --reuse --measure value.max`)).runs, 2);
   const { runs, stdout, stderr } = await troupe(dir, `${SWEEP},3 --runs 5 --reuse`);
   assert.deepEqual([runs, stderr], [3 + 7, ""]);
-  assert.match(stdout, /^Reused 8 of 15 runs\.$/m);
+  assert.match(stdout, /^Reused 6 of 15 runs\.\nRepeated 2 saved runs as a check\.$/m);
+});
+
+test("--reuse counts no run as reused if each setting has one seed", async () => {
+  await using dir = await createProject();
+  await troupe(dir, `${SWEEP} --runs 1`);
+  const { runs, stdout } = await troupe(dir, `${SWEEP} --runs 1 --reuse`);
+  assert.equal(runs, 2);
+  assert.match(stdout, /^Reused 0 of 2 runs\.$/m);
+  assert.doesNotMatch(stdout, /\d reused/);
+});
+
+test("a matrix reuses the results of a plain run with the same values", async () => {
+  await using dir = await createProject();
+  await troupe(dir, "run s.yaml --runs 4");
+  const lines = parseLines(await troupe(dir, `${SWEEP} --json --reuse`));
+  assert.deepEqual(lines.map(({ reused }) => reused), [3, undefined]);
+});
+
+test("a checkout with CRLF line endings reuses the results of one with LF", async () => {
+  await using first = await createProject();
+  await using dir = await createProject({
+    "system.mjs": FILES["system.mjs"].replaceAll("\n", "\r\n"),
+  });
+  await troupe(first, SWEEP);
+  await copyRuns(first, dir);
+  assert.match((await troupe(dir, `${SWEEP} --reuse`)).stdout, /^Reused 6 of 8/m);
+});
+
+test("--reuse runs a module with a computed import again", async () => {
+  await using dir = await createProject({
+    "imported.mjs": 'await import(["./part", "mjs"].join(".")); export default 0;',
+  });
+  await troupe(dir, SWEEP);
+  const { stdout, stderr } = await troupe(dir, `${SWEEP} --reuse`);
+  assert.match(stderr, /imported\.mjs imports a computed path/);
+  assert.match(stdout, /^Reused 0 of 8/m);
+});
+
+test("--reuse runs a system again that loaded an actor module by a computed path", async () => {
+  await using dir = await createProject({
+    "system.mjs": FILES["system.mjs"].replace("${params.part}.mjs", "${params.part}.${'mjs'}"),
+  });
+  await troupe(dir, SWEEP, () => "load part");
+  const { stderr } = await troupe(dir, `${SWEEP} --reuse`);
+  assert.match(stderr, /marked their folders with stale\.txt/);
 });
 
 test("--reuse says why it ignores saved results", async () => {
@@ -92,24 +144,58 @@ test("--reuse does not mention an earlier trial whose seeds it does not need", a
   await troupe(dir, "run s.yaml");
   await troupe(dir, "run s.yaml --runs 3");
   const { stdout, stderr } = await troupe(dir, "run s.yaml --runs 4 --reuse");
-  assert.match(stdout, /^Reused 3 of 4/m);
+  assert.match(stdout, /^Reused 2 of 4/m);
   assert.equal(stderr, "");
 });
 
 test("a repeat with another result discredits all settings of the module, also later", async () => {
   await using first = await createProject();
-  await using edited = await createProject({ "hidden.mjs": "export default 1;" });
+  await using edited = await createProject({ "hidden.txt": "1" });
   await troupe(first, `${SWEEP} --seed 2`);
   await copyRuns(first, edited);
   const { stdout, stderr } = await troupe(edited, `${SWEEP} --runs 2 --reuse`);
   assert.match(stderr, /and 1 other setting: seed 2 of "tiny size=1" now has a different result/);
   assert.match(stdout, /^Reused 0 of 4/m);
-  assert.match((await troupe(edited, `${SWEEP} --reuse`)).stdout, /^Reused 4 of 8/m);
+  assert.match((await troupe(edited, `${SWEEP} --reuse`)).stdout, /^Reused 2 of 8/m);
+});
+
+test("a repeat with another result discredits the settings that the command lacks", async () => {
+  await using first = await createProject();
+  await using edited = await createProject({ "hidden.txt": "1" });
+  await troupe(first, SWEEP);
+  await copyRuns(first, edited);
+  await troupe(edited, "run s.yaml --runs 4 --set params.size=1 --reuse");
+  const { stdout, stderr } = await troupe(
+    edited,
+    "run s.yaml --runs 4 --set params.size=2 --reuse",
+  );
+  assert.match(stderr, /marked their folders with stale\.txt/);
+  assert.match(stdout, /^Reused 0 of 4/m);
+});
+
+test("a repeat with another result spares the scenarios of other modules, also later", async () => {
+  const other = {
+    "other.yaml": FILES["s.yaml"].replace("tiny", "other").replace("system.mjs", "other.mjs"),
+    "other.mjs": FILES["system.mjs"].replace("? hidden", "? 0"),
+  };
+  await using first = await createProject(other);
+  await using edited = await createProject({ ...other, "hidden.txt": "1" });
+  const sweep = "run s.yaml other.yaml --runs 3 --json";
+  await troupe(first, sweep);
+  await copyRuns(first, edited);
+  const lines = parseLines(await troupe(edited, `${sweep} --reuse`));
+  assert.deepEqual(lines.map(({ reused }) => reused), [undefined, 2]);
+  const stale = (await listRuns(edited.path)).filter(({ path }) =>
+    existsSync(join(path, "stale.txt"))
+  );
+  assert.deepEqual(await Promise.all(stale.map(async (one) => (await one.schedule()).name)), [
+    "tiny",
+  ]);
 });
 
 test("--reuse ignores folders that disagree about a seed", async () => {
   await using first = await createProject();
-  await using edited = await createProject({ "hidden.mjs": "export default 1;" });
+  await using edited = await createProject({ "hidden.txt": "1" });
   await troupe(first, `${SWEEP} --seed 2`);
   await copyRuns(first, edited);
   await troupe(edited, `${SWEEP} --runs 2`);
@@ -125,6 +211,19 @@ test("--reuse keeps the traces of live runs, and repeats none", async () => {
   assert.deepEqual(await (await findRun(dir.path, "latest")).tracedSeeds(), ["1", "2", "3"]);
 });
 
+test("--reuse ignores the live results of another runtime", async () => {
+  await using dir = await createProject();
+  await troupe(dir, "run s.yaml --live");
+  const saved = await findRun(dir.path, "latest");
+  const inputs = await saved.inputs();
+  assert.equal(inputs?.runtime, ON_DENO ? "deno" : "node");
+  const runtime = ON_DENO ? "node" : "deno";
+  await writeFile(join(saved.path, "inputs.json"), JSON.stringify({ ...inputs, runtime }));
+  const { runs, stderr } = await troupe(dir, "run s.yaml --live --reuse");
+  assert.match(stderr, /they ran live on another JavaScript runtime/);
+  assert.equal(runs, 1);
+});
+
 test("the shards of a scenario program combine to a direct run", async () => {
   const lab = new URL(`../../../src/lab${extname(import.meta.url)}`, import.meta.url);
   await using dir = await createProject({
@@ -134,7 +233,7 @@ test("the shards of a scenario program combine to a direct run", async () => {
   const sweep = "run p.mjs --runs 2 --json";
   for (const index of [1, 2]) await troupe(dir, `${sweep} --shard ${index}/2`);
   const reusing = await troupe(dir, `${sweep} --reuse`);
-  assert.equal(parseLines(reusing)[0]!.reused, 2);
+  assert.equal(parseLines(reusing)[0]!.reused, 1);
   assert.deepEqual(
     await describeSweep(dir, reusing),
     await describeSweep(dir, await troupe(dir, sweep)),

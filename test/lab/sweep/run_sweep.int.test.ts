@@ -5,16 +5,25 @@ import { existsSync, writeFileSync } from "node:fs";
 import { readFile, realpath } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { test } from "node:test";
+import { parseAxes } from "../../../src/cli/lab/matrix.ts";
 import { findRun, listRuns } from "../../../src/lab/run_folder/mod.ts";
+import { planSweep, runSweep } from "../../../src/lab/sweep/mod.ts";
+import { SourceFile } from "../../../src/lab/sweep/source_file.ts";
 import { run } from "../../cli/fake_io.ts";
 import { createSandbox, typeLine } from "../../docs/shell.ts";
 import { ON_DENO, PROGRAM } from "../../docs/troupe.ts";
 import { eventually } from "../../support/eventually.ts";
 import { NEEDS_BASH } from "../../support/system.ts";
+import type { TempDir } from "../../support/temp_dir.ts";
 import { createProject, describeSweep, FILES, parseLines, troupe } from "./support.ts";
 
 const SWEEP = "run s.yaml --json --runs 3 --matrix params.size=1,2,3";
 const WITHOUT_THRESHOLD = { "s.yaml": FILES["s.yaml"].replace(/^expect.*/m, "") };
+
+function editAndLoadPart(dir: TempDir): string {
+  writeFileSync(join(dir.path, "part.mjs"), "// edited");
+  return "load part";
+}
 
 test("a worker starts the second setting while this thread simulates the first", async () => {
   await using dir = await createProject(WITHOUT_THRESHOLD);
@@ -102,19 +111,64 @@ test("an edit of the scenario during a sweep changes neither its runs nor its co
   assert.equal(await readFile(join(path, "s.yaml"), "utf8"), FILES["s.yaml"]);
 });
 
-test("an edit of a lazily loaded file stops the sweep, which resumes once it is undone", async () => {
+test("loading an edited actor module stops the sweep, which resumes once it is undone", async () => {
   await using dir = await createProject();
   const sweep = `${SWEEP} --jobs 1 --no-trace`;
   const stopped = await troupe(dir, sweep, (runs) => {
     if (runs === 4) writeFileSync(join(dir.path, "imported.mjs"), "edited");
-    if (runs === 5) writeFileSync(join(dir.path, "part.mjs"), "edited");
+    return runs === 5 && editAndLoadPart(dir);
   });
   assert.deepEqual([stopped.code, stopped.runs], [3, 5]);
   assert.match(stopped.stderr, /part\.mjs changed during the run\. Stopping/);
   await dir.write("part.mjs", FILES["part.mjs"]);
   await dir.write("imported.mjs", FILES["imported.mjs"]);
   const resumed = await troupe(dir, `${sweep} --reuse`);
-  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [3, 1, undefined]);
+  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [2, undefined, undefined]);
+});
+
+test("a live sweep stops when its new threads load an edited policy", async () => {
+  await using dir = await createProject({
+    "s.yaml": "scenario: s\ncluster: { peers: 1, policy: ./rules.mjs }\nuntil: 10ms\n",
+    "rules.mjs": `import "./imported.mjs";
+      import { appendFileSync } from "node:fs";
+      import { isMainThread } from "node:worker_threads";
+      if (!isMainThread) appendFileSync(new URL(import.meta.url), "// edited");
+      export default () => ({});`,
+  });
+  const { code, stderr } = await troupe(dir, "run s.yaml --live --runs 2");
+  assert.match(stderr, /rules\.mjs changed during the run\. Stopping/);
+  assert.equal(code, 3);
+  assert.deepEqual(await (await findRun(dir.path, "latest")).results(), []);
+});
+
+test("a changed script that troupe has not loaded prevents reuse, but stops nothing", async () => {
+  const uses = [
+    'export const output = "part.mjs";',
+    'export const load = () => import("./part.mjs");',
+    "export const load = (name) => import(name);",
+  ];
+  for (const use of uses) {
+    await using dir = await createProject({ "imported.mjs": `export default 0; ${use}` });
+    const sweep = "run s.yaml --runs 3 --jobs 1 --no-trace";
+    const ran = await troupe(dir, sweep, (runs) => {
+      writeFileSync(join(dir.path, "part.mjs"), `var lastRun = ${runs};`);
+    });
+    assert.deepEqual([ran.code, ran.runs], [0, 3], use);
+    assert.match(ran.stderr, /part\.mjs changed during the run\. If the runs read this file/);
+    await dir.write("part.mjs", FILES["part.mjs"]);
+    assert.match((await troupe(dir, `${sweep} --reuse`)).stdout, /^Reused 0 of 3/m, use);
+  }
+});
+
+test("a run that loads no module checks no imported file", async (t) => {
+  await using dir = await createProject();
+  // Excludes the periodic check.
+  t.mock.method(performance, "now", () => 0);
+  const { mock } = t.mock.method(SourceFile.prototype, "hasChanged");
+  const counts: number[] = [];
+  await troupe(dir, "run s.yaml --runs 4 --jobs 1", () => counts.push(mock.callCount()));
+  assert.deepEqual(counts, [0, 0, 0, 0, 0]);
+  assert.ok(mock.callCount() > 0);
 });
 
 test("a simulation outlasts an edit of its system and of a static import", async () => {
@@ -135,9 +189,11 @@ test("a simulation outlasts an edit of its system and of a static import", async
 
 test("a sweep that stops for an edit during its last trace exits with code 3", async () => {
   await using dir = await createProject();
-  const { code, stderr } = await troupe(dir, "run s.yaml --runs 3 --jobs 1", (runs) => {
-    if (runs === 4) writeFileSync(join(dir.path, "part.mjs"), "edited");
-  });
+  const { code, stderr } = await troupe(
+    dir,
+    "run s.yaml --runs 3 --jobs 1",
+    (runs) => runs === 4 && editAndLoadPart(dir),
+  );
   assert.match(stderr, /Stopping/);
   assert.equal(code, 3);
 });
@@ -189,7 +245,8 @@ test("--reuse continues the sweep of a killed process", async (t) => {
   child.kill("SIGKILL");
   await once(child, "close");
   const resumed = await troupe(dir, `${sweep} --reuse`);
-  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [3, 1, undefined]);
+  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [2, undefined, undefined]);
+  assert.equal(resumed.runs, 2 + 5);
   assert.deepEqual(
     await describeSweep(dir, resumed),
     await describeSweep(dir, await troupe(dir, sweep)),
@@ -206,6 +263,39 @@ test("a result that cannot be written stops the sweep without a verdict", {
   assert.match(output, /EFBIG.*results\.ndjson/);
   const folders = await listRuns(dir.path);
   assert.deepEqual(await Promise.all(folders.map((folder) => folder.verdict())), [undefined]);
+});
+
+test("a setting that throws keeps the earlier settings, and leaves no folder of a later one", async () => {
+  await using dir = await createProject(WITHOUT_THRESHOLD);
+  const axes = parseAxes(["params.size=1,2,3"], []);
+  const plan = await planSweep(["s.yaml"], { cwd: dir.path, axes, set: {}, runs: 2 });
+  const reported: string[] = [];
+  const ignore = (): void => {};
+  const sweep = runSweep(plan, {
+    root: dir.path,
+    jobs: 2,
+    bail: false,
+    trace: false,
+    reuse: false,
+    shard: undefined,
+    signal: new AbortController().signal,
+    suggestCommands: () => ({}),
+    listener: {
+      onCheck: ignore,
+      onNotReused: ignore,
+      onStart: ignore,
+      onTraceError: ignore,
+      onCodeChange: ignore,
+      onOutcome: ({ schedule, summary }) => reported.push(`${schedule.name}: ${summary?.runs.all}`),
+      onResult({ name, seed }) {
+        if (name === "tiny size=2" && seed === "2") throw new Error("failed on purpose");
+      },
+    },
+  });
+  await assert.rejects(sweep, /failed on purpose/);
+  assert.deepEqual(reported, ["tiny size=1: 2"]);
+  const schedules = await Promise.all((await listRuns(dir.path)).map((one) => one.schedule()));
+  assert.deepEqual(schedules.map(({ name }) => name), ["tiny size=2", "tiny size=1"]);
 });
 
 test("writing a long trace causes no warning about the simulated actors", {

@@ -17,20 +17,21 @@ until: 10ms
 measure: [value.mean]
 expect: { stats: { value.n: ">= 3" } }
 `,
-  "system.mjs": `import { supervisor } from "${TROUPE}";
+  "system.mjs": `import { fromModule, supervisor } from "${TROUPE}";
+import { readFileSync } from "node:fs";
 import imported from "./imported.mjs";
-const { default: hidden } = await import(["./hidden", "mjs"].join("."));
+const hidden = Number(readFileSync(new URL("hidden.txt", import.meta.url), "utf8"));
 export const locate = (params) => new URL(\`./\${params.part}.mjs\`, import.meta.url);
 export const root = supervisor({}, []);
 export function work(run) {
-  globalThis.onSweepRun?.();
+  if (globalThis.onSweepRun?.() === "load part") return run.system.spawn(fromModule(locate(run.params)));
   const { size, failing } = run.params;
   run.record("value", run.random.next() * size + imported + (size === 1 ? hidden : 0));
   if (size === failing) throw "failed on purpose";
 }
 `,
   "imported.mjs": "export default 0;",
-  "hidden.mjs": "export default 0;",
+  "hidden.txt": "0",
   "part.mjs": "",
 };
 
@@ -50,12 +51,12 @@ export async function copyRuns(from: TempDir, to: TempDir): Promise<void> {
 
 /**
  * Runs a command line in this process, and counts the runs on this thread. `onRun` is called at the
- * start of each.
+ * start of each. If it returns `"load part"`, the run spawns an actor from part.mjs.
  */
 export async function troupe(
   { path: cwd }: TempDir,
   line: string,
-  onRun: (count: number, interrupt: () => void) => void = () => {},
+  onRun: (count: number, interrupt: () => void) => unknown = () => {},
 ): Promise<Ran & { readonly runs: number }> {
   let runs = 0;
   let interrupt: () => void;

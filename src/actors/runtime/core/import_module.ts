@@ -2,10 +2,14 @@
 
 import { sharedAcrossCopies } from "../../util/package_copies.ts";
 import { type ActorDefinition, isDefinition, type ModuleSource, type Protocol } from "../../mod.ts";
+import { countLoad } from "./load_counts.ts";
 import { checkSyntax, RUNTIME } from "./platform.ts";
 import { isError, isErrorOf } from "../../util/is_error.ts";
 
 export type ModuleExports = Readonly<Record<string, unknown>>;
+
+/** The URLs of the modules that this thread has in its cache. */
+const imported = new Set<string>();
 
 let prepareImport: ((url: string) => Promise<void>) | undefined;
 
@@ -23,7 +27,10 @@ export async function importModule(url: string): Promise<ModuleExports> {
 /** Like {@linkcode importModule}, but skips the preparation, which needs imports of its own. */
 export async function importUnprepared(url: string): Promise<ModuleExports> {
   try {
-    return await import(url);
+    if (imported.has(url)) return await import(url);
+    const module = await countLoad<ModuleExports>(url, async () => await import(url));
+    imported.add(url);
+    return module;
   } catch (error) {
     throw await explainLoadError(url, error);
   }

@@ -205,6 +205,11 @@ export function heapState(): { readonly used: number; readonly limit: number } {
   return { used, limit };
 }
 
+/** Returns the value that this thread, or one that started it, set with `setEnvironmentData()`. */
+export function threadData(key: string): unknown {
+  return process.getBuiltinModule("node:worker_threads").getEnvironmentData(key);
+}
+
 export function temporaryFolder(): string {
   return tmpdir();
 }

@@ -69,6 +69,10 @@ export function heapState(): { readonly used: number; readonly limit: number } {
   return { used: 0, limit: Infinity };
 }
 
+export function threadData(): unknown {
+  return undefined;
+}
+
 export function temporaryFolder(): string {
   return "/tmp";
 }

@@ -1,0 +1,56 @@
+// Remembers the content of a user's source file, and detects later changes.
+
+import { createHash } from "node:crypto";
+import { readFileSync, realpathSync, statSync } from "node:fs";
+
+export function hashText(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
+/** A file as it was when the sweep was planned. */
+export class SourceFile {
+  readonly path: string;
+  /** The path without symlinks. */
+  readonly realPath: string;
+  readonly text: string;
+  readonly hash: string;
+  /** The file's size and times when it was last seen with this content. */
+  #stamp: string;
+
+  private constructor(path: string, stamp: string) {
+    this.path = path;
+    this.realPath = realpathSync(path);
+    // Git may check out the same file with other line endings on Windows.
+    this.text = readFileSync(path, "utf8").replaceAll("\r\n", "\n");
+    this.hash = hashText(this.text);
+    this.#stamp = stamp;
+  }
+
+  /** Returns undefined unless `path` is a readable file. */
+  static read(path: string): SourceFile | undefined {
+    const stamp = readStamp(path);
+    try {
+      return stamp === undefined ? undefined : new SourceFile(path, stamp);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Whether the file has been edited or removed. Saving the same content is no change. */
+  hasChanged(): boolean {
+    if (readStamp(this.path) === this.#stamp) return false;
+    const current = SourceFile.read(this.path);
+    if (current?.hash !== this.hash) return true;
+    this.#stamp = current.#stamp;
+    return false;
+  }
+}
+
+function readStamp(path: string): string | undefined {
+  try {
+    const stats = statSync(path, { throwIfNoEntry: false });
+    return stats?.isFile() ? `${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}` : undefined;
+  } catch {
+    return undefined;
+  }
+}

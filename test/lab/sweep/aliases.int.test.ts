@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { symlink } from "node:fs/promises";
+import { extname, join } from "node:path";
+import process from "node:process";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { ON_DENO } from "../../docs/troupe.ts";
+import { type TempDir, tempDir } from "../../support/temp_dir.ts";
+
+const SNAPSHOTS = new URL(
+  `../../../src/lab/sweep/code_snapshot${extname(import.meta.url)}`,
+  import.meta.url,
+);
+
+/** Returns the texts of the files that a new process finds behind the imports of app/main.ts. */
+async function listImported(dir: TempDir, flags: readonly string[]): Promise<string[]> {
+  await dir.write(
+    "list.mjs",
+    `import { resolve } from "node:path";
+    import { CodeSnapshots } from "${SNAPSHOTS}";
+    const { files, unknownImport } = await new CodeSnapshots().take(resolve("app/main.ts"));
+    console.log(JSON.stringify([...files.slice(1).map(({ text }) => text), unknownImport]));`,
+  );
+  const args = [...ON_DENO ? ["run", "-A", "--no-check"] : [], ...flags, "list.mjs"];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: dir.path });
+  return JSON.parse(stdout).filter(Boolean);
+}
+
+async function createProject(files: Record<string, object | string>): Promise<TempDir> {
+  const dir = await tempDir();
+  for (const [name, content] of Object.entries(files)) {
+    await dir.write(name, typeof content === "string" ? content : JSON.stringify(content));
+  }
+  return dir;
+}
+
+test("a snapshot follows #imports and workspace packages, but no installed package", async () => {
+  await using dir = await createProject({
+    "package.json": { type: "module", imports: { "#rule": { import: "./rule.js" } } },
+    "rule.js": "// #rule",
+    "shop/package.json": { name: "shop", type: "module", exports: { import: "./index.js" } },
+    "shop/index.js": "// workspace",
+    "node_modules/installed/package.json": { name: "installed", main: "index.js" },
+    "node_modules/installed/index.js": "// installed",
+    "app/main.ts": 'import "#rule"; import "shop"; import "installed"; import "missing";',
+  });
+  await symlink(join(dir.path, "shop"), join(dir.path, "node_modules/shop"), "junction");
+  assert.deepEqual(await listImported(dir, []), [
+    "// #rule",
+    "// workspace",
+    'main.ts imports "missing"',
+  ]);
+});
+
+test("a snapshot follows the paths of tsconfig.json", {
+  skip: ON_DENO && "only tsx reads the paths",
+}, async () => {
+  await using dir = await createProject({
+    "package.json": { type: "module" },
+    "tsconfig.json": { compilerOptions: { paths: { "@/*": ["./rules/*"] } } },
+    "rules/rule.ts": "// paths",
+    "app/main.ts": 'import "@/rule";',
+  });
+  assert.deepEqual(await listImported(dir, ["--import", import.meta.resolve("tsx")]), ["// paths"]);
+});
+
+test("a snapshot follows Deno's import map, including its scopes", {
+  skip: !ON_DENO && "only Deno reads an import map",
+}, async () => {
+  await using dir = await createProject({
+    "deno.json": {
+      imports: { plain: "./plain.ts", scoped: "./plain.ts" },
+      scopes: { "./app/": { scoped: "./scoped.ts" } },
+    },
+    "plain.ts": "// plain",
+    "scoped.ts": "// scoped",
+    "app/main.ts": 'import "plain"; import "scoped";',
+  });
+  assert.deepEqual(await listImported(dir, []), ["// plain", "// scoped"]);
+});
