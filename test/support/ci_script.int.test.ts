@@ -33,6 +33,17 @@ describe(".ci/run", { skip: process.platform !== "linux" }, () => {
     assert.equal(status, 0, stdout);
   });
 
+  it("runs the demo on Node once in a full run", async () => {
+    const { stdout } = await run([]);
+    assert.equal(stdout.match(/^== .*: npm start$/gm)?.length, 1, stdout);
+  });
+
+  it("runs the tests that the stage slow omits in the stage elections", async () => {
+    const { stdout } = await run(["slow", "elections"]);
+    const omitted = stdout.match(/(?<=--except=)\S+/g)!;
+    assert.ok(stdout.includes(`scripts/test.mjs ${omitted.join(" ")}\n`), stdout);
+  });
+
   it("finishes all steps and stages before it reports the failures", async () => {
     const { status, stdout } = await run(["static", "test", "slow"], {
       "run lint": "echo unused variable; exit 1",
