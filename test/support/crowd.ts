@@ -5,6 +5,7 @@ import { createCipheriv } from "node:crypto";
 import { peer } from "../../src/p2p/peer/peer.ts";
 import type { PeerProtocol } from "../../src/p2p/peer/protocol.ts";
 import { chunkSizeFor } from "../../src/p2p/sharing/manifest/manifest.ts";
+import type { WireProtocol } from "../../src/p2p/peer/wire.ts";
 
 export const MIB: number = 2 ** 20;
 export const OWNER = "peer-1";
@@ -21,6 +22,7 @@ const TRANSFER_METHODS = [
   "holders",
   "manifest",
   "openRequests",
+  "probe",
   "queued",
 ] as const;
 
@@ -63,7 +65,7 @@ export class Traffic {
     ...peer,
     init: async (ctx, args) => {
       this.#peerIds.set(ctx.self.id, args.id);
-      const methods = await peer.init(ctx, args) as PeerProtocol;
+      const methods = await peer.init(ctx, args) as PeerProtocol & WireProtocol;
       const askingPeer = (): string | undefined => this.#peerIds.get(ctx.request?.from);
       const record = (
         to: string | undefined,
@@ -73,7 +75,7 @@ export class Traffic {
         const bytes = lengths.reduce((sum, length) => sum + Math.max(0, length), 0);
         this.uploads.push({ from: args.id, to, bytes, content, at: ctx.clock.now() });
       };
-      const observed: PeerProtocol = {
+      const observed: typeof methods = {
         ...methods,
         chunk(...request) {
           const to = askingPeer();

@@ -99,7 +99,7 @@ costly.test("with scaled, peers that search during a failover do not all probe e
   traffic.requests.length = 0;
   const results = await Promise.all(searchers.map((id) => cluster.peer(id).search("a.txt")));
   assert.ok(results.every((files) => files.length === 1));
-  const probes = traffic.requests.filter((method) => method === "openRequests").length;
+  const probes = traffic.requests.filter((method) => method === "probe").length;
   assert.ok(probes < searchers.length, `${probes} probes`);
 });
 

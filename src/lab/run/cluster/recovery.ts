@@ -3,7 +3,7 @@
 import type { Cluster } from "../../../p2p/cluster/mod.ts";
 import { followedByAll } from "../../../p2p/cluster/events/view.ts";
 import type { SharedFile } from "../../../p2p/peer/reports.ts";
-import { NEVER_ANSWERED_METHODS } from "../../../p2p/peer/tracker/tracker_finder.ts";
+import { NEVER_ANSWERED_METHODS } from "../../../p2p/peer/tracker/tracker_watch.ts";
 import type { NodeInfo } from "../../../actors/runtime/mod.ts";
 import {
   indexMatchesShared,

@@ -6,9 +6,9 @@ import type { Abortable, Clock } from "../../../actors/mod.ts";
 import { HolderStalledError } from "../../sharing/errors.ts";
 import { withExtendableTimeout } from "../../sharing/time_slicer.ts";
 import { REQUEST_LABELS } from "../link/open_requests.ts";
-import { SILENCE_TIMEOUT_MS } from "../probes.ts";
+import { SILENCE_TIMEOUT_MS } from "../link/timing.ts";
 import type { OwnerDelay, PeerProtocol, PeerRef } from "../protocol.ts";
-import type { Send, SlowLinks } from "../slow_links.ts";
+import type { Links, Send } from "../link/links.ts";
 
 /** How long a download waits for the owner to finish scanning or hashing. */
 export const OWNER_HASHING_TIMEOUT_MS = 120_000;
@@ -27,7 +27,7 @@ type Reply = OwnerDelay | undefined;
 
 interface CatchUpOptions {
   readonly clock: Clock;
-  readonly links: SlowLinks;
+  readonly links: Links;
   readonly id: string;
   readonly ref: PeerRef;
   readonly signal: AbortSignal;
@@ -47,7 +47,6 @@ export async function askToCatchUp(
   name: string,
   { clock, links, id, ref, signal, isNeeded, onWait }: CatchUpOptions,
 ): Promise<CatchUpDelay | undefined> {
-  const { probes } = links;
   let isWaiting = false;
   let hasEnded = false;
 
@@ -69,10 +68,10 @@ export async function askToCatchUp(
   }
 
   async function keepWaiting(askedAt: number): Promise<boolean> {
-    if (isWaiting) return await probes.responds(id);
+    if (isWaiting) return await links.responds(id);
     // No probes accompany a request to another machine, so its silence counts from the request.
-    if (links.isRemote(id)) probes.suspect(id, askedAt);
-    const isBusy = await probes.responds(id) && await isNeeded();
+    if (links.isRemote(id)) links.to(id)?.suspect(clock.now() - askedAt);
+    const isBusy = await links.responds(id) && await isNeeded();
     if (!isBusy || hasEnded) return false;
     isWaiting = true;
     onWait();
@@ -80,7 +79,7 @@ export async function askToCatchUp(
   }
 
   try {
-    if (probes.isOverdue(id) && !await unlessAborted(probes.responds(id), signal)) return "silent";
+    if (links.isOverdue(id) && !await unlessAborted(links.responds(id), signal)) return "silent";
     const isFolder = name === "" || name.endsWith("/");
     if (isFolder) return await askWhileAlive([name], OWNER_HASHING_TIMEOUT_MS);
     // An owner reports a changed file early. A timeout therefore means that it scans other files.
@@ -89,7 +88,7 @@ export async function askToCatchUp(
     return await askWhileAlive([name, true], OWNER_DISK_TIMEOUT_MS);
   } catch {
     if (isWaiting) return "busy";
-    return probes.isOverdue(id) ? "silent" : undefined;
+    return links.isOverdue(id) ? "silent" : undefined;
   } finally {
     hasEnded = true;
   }

@@ -2,7 +2,7 @@
 
 import type { FileRecord, Tombstone } from "../../sharing/mod.ts";
 import type { Announcer } from "./announcer.ts";
-import type { Tracker } from "./tracker_finder.ts";
+import type { Tracker } from "./tracker_client.ts";
 
 /** Returns the receiver of announcements, or `undefined` while it is not reachable. */
 type Receiver = () => Tracker | undefined;

@@ -1,5 +1,6 @@
 // Decides whether a download waits for a holder, also asks another holder, or drops the holder.
 
+import { unlessAborted } from "../../../actors/clock.ts";
 import type { Abortable } from "../../../actors/mod.ts";
 import {
   BadChunkError,
@@ -15,8 +16,8 @@ import type { Swarm } from "./swarm.ts";
 /** The longest wait for a reply, including the time in the holder's upload queue. */
 export const MAX_WAIT_MS = 3_600_000;
 export const TIMEOUT_EXTENSION_MS = 15_000;
-/** The time limit of the question whether requests are queued, and the pause before the next. */
-const QUEUE_CHECK = { timeoutMs: 3_000, intervalMs: 250 };
+/** The pause between two questions whether requests are queued. */
+const QUEUE_CHECK_INTERVAL_MS = 250;
 
 /**
  * A dropped holder may be restarting, so it is used again after `delayMs` times its number of
@@ -42,7 +43,7 @@ const BUSY_ERROR_CODES: readonly string[] = [
  * - `queued`: the request waits in its upload queue
  * - `reading`: the request waits for its disk, which may be slow or hung
  * - `sending`: a reply is in transit
- * - `working`: it still handles requests, and no other holder has all chunks
+ * - `working`: it still handles requests, and has a backlog or is the only complete holder
  * - `silent`: it ignores probes that another holder answers
  */
 export type Sign = "queued" | "reading" | "sending" | "working" | "silent" | "none";
@@ -131,8 +132,7 @@ export class HolderHealth {
     const since = clock.now();
     let sign: Sign = "none";
     const extend = async (): Promise<number> => {
-      // Asking about the queue each time would add to a slow holder's backlog.
-      sign = sign === "working" ? "none" : await this.checkQueue();
+      sign = await this.checkQueue();
       if (sign === "queued") policy?.onOverdueInQueue(this.#id);
       if (sign === "none" || sign === "reading") onOverdue?.();
       if (sign === "none") {
@@ -185,17 +185,13 @@ export class HolderHealth {
     const { clock, askQueued } = this.#options;
     this.nextCheckAt = Infinity;
     if (askQueued === undefined) return "none";
-    const { timeoutMs, intervalMs } = QUEUE_CHECK;
     const since = clock.now();
-    const late = (): Error => new HolderStalledError(this.#id, "a reply", timeoutMs);
-    const send = (signal: Abortable): Promise<unknown> => askQueued(this.#id, signal);
-    const ask = (): Promise<unknown> =>
-      withExtendableTimeout(clock, timeoutMs, this.#swarm.signal, late, send);
+    const ask = (): Promise<unknown> => unlessAborted(askQueued(this.#id), this.#swarm.signal);
     const reply = await this.query(ask).catch(() => false);
     if (reply === true || reply === "reading") this.#queuedUntil = since;
-    this.nextCheckAt = clock.now() + intervalMs;
+    this.nextCheckAt = clock.now() + QUEUE_CHECK_INTERVAL_MS;
     this.#swarm.wake();
-    if (reply === "sending" || reply === "reading") return reply;
+    if (reply === "sending" || reply === "reading" || reply === "working") return reply;
     return reply === true ? "queued" : "none";
   }
 

@@ -7,7 +7,7 @@ import {
   FolderMirror,
   type MirrorContext,
 } from "../../../../src/p2p/peer/tracker/folder_mirror.ts";
-import type { TrackerClient } from "../../../../src/p2p/peer/tracker/tracker_finder.ts";
+import type { TrackerClient } from "../../../../src/p2p/peer/tracker/tracker_client.ts";
 import {
   type Announcement,
   Catalogue,

@@ -38,7 +38,7 @@ describe("a request without a reply", () => {
       ["the holder was very slow", 60_000, 50_000, {}],
       ["the options say so", 100, undefined, { stall: { firstMs: 100 } }],
       ["it was queued, and then in transit", 33_000, 10, { askQueued: replies(true, "sending") }],
-      ["the question about the queue has no reply", 6_000, 10, { askQueued: never }],
+      ["one of two holders had a backlog", 18_000, 10, { askQueued: replies("working") }, true],
       ["the only holder was working", 33_000, 10, { isServing: replies(true, true) }],
       ["a working holder can be replaced", 3_000, 10, { isServing: replies(true) }, true],
     ] as const
@@ -52,7 +52,7 @@ describe("a request without a reply", () => {
     });
   }
 
-  it("is reported as overdue unless it is queued, and a working holder is asked less", async () => {
+  it("is reported as overdue unless it is queued", async () => {
     const log: string[] = [];
     const [queued, serving] = [replies(true), replies(true)];
     const { clock, request } = createHealth({
@@ -61,7 +61,7 @@ describe("a request without a reply", () => {
       onOverdue: () => log.push("overdue"),
     });
     await assert.rejects(clock.run(request(never)));
-    assert.deepEqual(log, ["queue", "queue", "overdue", "probe", "overdue", "probe"]);
+    assert.deepEqual(log, ["queue", "queue", "overdue", "probe", "queue", "overdue", "probe"]);
   });
 
   it("may be replaced after its timeout, unlike a later request", async () => {

@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Clock } from "../../../src/actors/mod.ts";
-import type { Link } from "../../../src/distributed/net/transport/transport.ts";
-import { SimulatedMachines } from "../../../src/lab/machines/machines.ts";
-import type { Cluster } from "../../../src/mod.ts";
-import type { PeerRef } from "../../../src/p2p/peer/protocol.ts";
-import { askPatiently } from "../../../src/p2p/peer/slow_links.ts";
-import { costly } from "../../support/costly.ts";
-import { virtualClock } from "../sharing/virtual_clock.ts";
+import type { Clock } from "../../../../src/actors/mod.ts";
+import type { Link } from "../../../../src/distributed/net/transport/transport.ts";
+import { SimulatedMachines } from "../../../../src/lab/machines/machines.ts";
+import type { Cluster } from "../../../../src/mod.ts";
+import { costly } from "../../../support/costly.ts";
 
 const BYTES_PER_SECOND = 2_000;
 
@@ -103,29 +100,6 @@ costly.test("a reply that arrives from another machine does not count as queued"
   await machines.advance(100);
   assert.deepEqual(counts, [{ returned: 0, duplicated: 1, stalled: 0, wasted: 1 }]);
   assert.equal("requests" in result, false);
-});
-
-/** Sends a request that is never answered, and returns the seconds until it times out. */
-async function timeOut(queued: () => Promise<boolean>, graceMs?: number): Promise<number> {
-  const clock = virtualClock();
-  const [start, { signal }] = [clock.now(), new AbortController()];
-  const ref = { with: () => ref, ask: { queued } } as unknown as PeerRef;
-  const reply = askPatiently(
-    { clock, signal },
-    "desk-1",
-    ref,
-    () => new Promise(() => {}),
-    graceMs,
-  );
-  await assert.rejects(clock.run(reply), { code: "timeout" });
-  return Math.round((clock.now() - start) / 1_000);
-}
-
-test("askPatiently() gives up on a lost reply, a hung peer and an endless queue", async () => {
-  assert.equal(await timeOut(() => Promise.resolve(false)), 5);
-  assert.equal(await timeOut(() => Promise.resolve(false), 30_000), 30);
-  assert.equal(await timeOut(() => Promise.reject(new Error("timeout")), Infinity), 5);
-  assert.equal(await timeOut(() => Promise.resolve(true)), 3_600);
 });
 
 test("a query leaves a silent tracker before its connection is closed after 10 s", async () => {
