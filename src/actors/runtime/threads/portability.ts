@@ -28,6 +28,9 @@ export const ENFORCES_HEAP_LIMITS: boolean = !IS_BUN;
  */
 export const EXIT_MEANS_GONE: boolean = RUNTIME === "node";
 
+/** Whether a started port queues its messages while it has no listener. */
+export const CAN_PAUSE_PORTS: boolean = RUNTIME === "node" && !IS_BUN;
+
 /**
  * Whether a batch of numbers and short strings is sent faster as JSON. On Deno, structured clone
  * takes 5 µs for a small array, and a JSON round trip takes half of that. On Node, structured clone
