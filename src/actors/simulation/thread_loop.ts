@@ -3,6 +3,7 @@
 import type { NodeId } from "../mod.ts";
 import { type Clock, timerHandle } from "../clock.ts";
 import type { ActorNode } from "../node/node.ts";
+import type { LoadMeter } from "../runtime/core/thread_load.ts";
 import { Arrival, type Route, type ThreadName } from "./network/network.ts";
 import type { SimulatedDisk } from "./disk/simulated_disk.ts";
 import type { World } from "./world.ts";
@@ -29,6 +30,8 @@ export class ThreadLoop {
   readonly onMethod: Map<string, () => void> = new Map();
   /** Runs a function with this thread's simulated APIs. `undefined` if they are not redirected. */
   within: (<T>(fn: () => T) => T) | undefined;
+  /** Set only in a cluster whose load is measured. */
+  load: LoadMeter | undefined;
   #actors: ActorNode | undefined;
   #alive = true;
   #pausedSince: number | undefined;
@@ -81,6 +84,7 @@ export class ThreadLoop {
   take(event: WorldEvent): void {
     if (!this.#alive || event.cancelled) return;
     const { now } = this.world;
+    if (event instanceof Arrival) event.arrivedAt = now;
     const isBusy = this.#delayMs > 0 || this.#backlog.length > 0 || now < this.#freeAt;
     if (this.#pausedSince !== undefined || isBusy) {
       this.#backlog.push(event);
@@ -95,7 +99,11 @@ export class ThreadLoop {
 
   /** Crashes the thread if the event throws. */
   #handle(event: WorldEvent): void {
-    if (this.busyMs > 0) this.#freeAt = this.world.now + this.busyMs;
+    if (this.busyMs > 0) {
+      this.#freeAt = this.world.now + this.busyMs;
+      this.load?.setBusyUntil(this.#freeAt);
+    }
+    if (event instanceof Arrival) this.load?.onReceived(event.message.envelopes, event.arrivedAt);
     try {
       // The main thread also runs the test's event listeners, which must use the real APIs.
       if (this.within === undefined || this.threadName === "main") this.#run(event);
@@ -169,6 +177,7 @@ export class ThreadLoop {
   resume(): void {
     if (this.#pausedSince === undefined) return;
     this.#pausedSince = undefined;
+    this.load?.onResumed();
     const waiting = this.#whenFree;
     this.#whenFree = [];
     for (const fn of waiting) fn();
@@ -194,6 +203,7 @@ export class ThreadLoop {
 
   end(): void {
     this.#alive = false;
+    this.load?.setBusyUntil(this.world.now);
     this.#backlog = [];
     this.#whenFree = [];
   }

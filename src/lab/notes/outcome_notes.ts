@@ -3,6 +3,7 @@
 import { timersOf } from "../../distributed/election/mod.ts";
 import type { Failover, FiredFault, RunResult } from "../results/run_result.ts";
 import type { Schedule } from "../scenario/schedule.ts";
+import { isSaturated } from "./overload_notes.ts";
 import type { NoteDraft } from "./run_notes.ts";
 
 /** A finished run. */
@@ -75,6 +76,7 @@ function* findClockReset(fault: FiredFault, outcome: Outcome): Iterable<NoteDraf
 function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): Iterable<NoteDraft> {
   const isShort = Number(fault.with["ms"]) < timersOf(schedule.cluster).heartbeat;
   if (result.mode !== "sim" || !isShort) return;
+  if (fault.peers.some((peer) => isSaturated(peer, result.stats.load))) return;
   const text = "did not delay events that reached an idle peer, because a simulated peer is " +
     'busy after each event. To delay every message, use a "link" fault with "delay".';
   yield { kind: "idle-slowdown", text };

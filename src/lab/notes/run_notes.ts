@@ -1,4 +1,4 @@
-// Collects the notes of a run, which report faults and actions that did not do what they state.
+// Collects the notes of a run, such as about faults and actions that did not do what they state.
 
 import { pluralize } from "../../actors/util/text.ts";
 import type { RunNote } from "../results/run_result.ts";
@@ -23,6 +23,11 @@ export class RunNotes {
     if (this.#notes.has(topic)) return;
     const word = verb.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
     this.#notes.set(topic, { topic, message: `${id} (${word}) ${text}` });
+  }
+
+  /** Adds a note whose text names its own subject. */
+  addAboutRun({ kind, text }: NoteDraft): void {
+    this.#notes.set(kind, { topic: kind, message: text });
   }
 }
 

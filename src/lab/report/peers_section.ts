@@ -1,4 +1,4 @@
-// The report section on the peers of a run with downloads: a chart of their progress, and a table.
+// The report section on the peers of a run: a chart of their downloads' progress, and a table.
 
 import { largest } from "../../actors/util/largest.ts";
 import { compareNatural } from "../../actors/util/text.ts";
@@ -21,6 +21,7 @@ import { html, type HtmlChild, type Markup, section, table } from "./html.ts";
 import { ALL_PEERS, type Palette } from "./palette.ts";
 import type { PeerActivity, Timeline } from "./peer_activity.ts";
 import { describeLimits, describeLine, formatSeconds, type Period } from "./peer_limits.ts";
+import { explainLoad, hasLoad, renderBusyShare, renderLongestWait } from "./peer_load.ts";
 import { nameGroup } from "./titles.ts";
 import type { DigestedRun } from "./trace_digest.ts";
 
@@ -47,7 +48,7 @@ interface Column {
   cell(row: PeerRow): HtmlChild;
 }
 
-/** Returns undefined if the run had no download. */
+/** Returns undefined if the run had neither a download nor a measurable load. */
 export function renderPeersSection(
   run: DigestedRun,
   schedule: Schedule,
@@ -55,32 +56,38 @@ export function renderPeersSection(
 ): Markup | undefined {
   const rows = listRows(run, schedule);
   const arrivals = rows.flatMap(({ arrival }) => arrival ?? []);
-  if (arrivals.length === 0) return undefined;
-  const period = { from: Math.min(...arrivals), to: Math.max(1, ...rows.map(findEnd)) };
+  const { stats, mode } = run.result;
+  const hasDownloads = arrivals.length > 0;
+  if (!hasDownloads && !hasLoad(stats?.load)) return undefined;
+  const period = hasDownloads
+    ? { from: Math.min(...arrivals), to: Math.max(1, ...rows.map(findEnd)) }
+    : { from: 0, to: run.result.ms };
   const series = listSeries(rows);
-  const chart = renderStepChart(series, listFaultShades(run), {
-    title: "File data that each peer has received",
-    end: period.to,
-    yLabel: "Data",
-    unit: "bytes",
-    styleOf: palette.ofPeers,
-  });
-  const columns = listColumns(series, period, schedule, run.result.stats, palette)
+  const chart = rows.some(({ received }) => received > 0) &&
+    renderStepChart(series, listFaultShades(run), {
+      title: "File data that each peer has received",
+      end: period.to,
+      yLabel: "Data",
+      unit: "bytes",
+      styleOf: palette.ofPeers,
+    });
+  const columns = listColumns(series, period, schedule, stats, palette)
     .filter(({ cell }) => rows.some((row) => cell(row) !== "-"));
   const peers = table(
     columns.map(({ title }) => title),
     rows.map((row) => columns.map(({ cell }) => cell(row))),
     (i) => columns[i]!.isNumeric === true,
   );
-  const meaning = run.result.stats?.traffic === undefined
+  const meaning = stats?.traffic === undefined
     ? "An earlier release saved this run, so sent and received omit duplicates and bundles of small files."
     : "Wasted is the part of a peer's sent data that no download accepted.";
+  const notes = [...hasDownloads ? [meaning] : [], ...explainLoad(stats?.load, mode)];
   return section(
     "peers",
     "Peers",
     renderFigureRow(
-      rows.some(({ received }) => received > 0) ? [chart] : [],
-      html`<p class="note">${describeDataSource(run)}. ${meaning}</p>${peers}`,
+      chart ? [chart] : [],
+      html`<p class="note">${describeDataSource(run)}. ${notes.join(" ")}</p>${peers}`,
     ),
   );
 }
@@ -96,8 +103,8 @@ function listColumns(
   const most = largest(series.map(({ points }) => points.at(-1)![1]));
   const renderProgress = ({ id }: PeerRow): HtmlChild => {
     const curve = series.find(({ name }) => name === id);
-    return curve &&
-      renderSparkline(palette.ofPeers(curve.group ?? id), curve.points, period.to, most);
+    if (curve === undefined) return series.length === 0 ? "-" : undefined;
+    return renderSparkline(palette.ofPeers(curve.group ?? id), curve.points, period.to, most);
   };
   const numeric = (
     title: string,
@@ -106,7 +113,13 @@ function listColumns(
   ): Column => ({
     title,
     isNumeric: true,
-    cell: (row) => row[field] === undefined ? "-" : format(row[field]),
+    cell: (row) => row[field] === undefined || series.length === 0 ? "-" : format(row[field]),
+  });
+  const load = stats?.load;
+  const ofLoad = (title: string, render: typeof renderBusyShare): Column => ({
+    title,
+    isNumeric: true,
+    cell: ({ id }) => hasLoad(load) ? render(id, load) : "-",
   });
   // Earlier releases recorded neither the results by peer nor the event `lab.limit`.
   const lacksLimits = stats?.peers === undefined &&
@@ -116,6 +129,9 @@ function listColumns(
     { title: "Group", cell: ({ group }) => group || "-" },
     { title: "Download time", isNumeric: true, cell: renderTimes },
     { title: "Progress", cell: renderProgress },
+    ofLoad("Busy", renderBusyShare),
+    ofLoad("Longest wait", renderLongestWait),
+    { title: "Failed searches", isNumeric: true, cell: ({ id }) => countFailedSearches(id, stats) },
     numeric("Arrival", "arrival", formatSeconds),
     numeric("Sent", "sent", formatBytes),
     numeric("Wasted", "wasted", formatBytes),
@@ -141,7 +157,7 @@ function listRows(
       ...(stats?.traffic && { sent: 0, wasted: 0, received: 0 }),
       ...stats?.traffic?.find(({ peer }) => peer === id),
       id,
-      group: listGroupsOf(id, groups, stats?.peers).map(nameGroup).join(", "),
+      group: listGroupsOf(id, groups, stats?.peers ?? stats?.load).map(nameGroup).join(", "),
       arrival: downloads?.arrivedAt ?? activity.progress[0]?.[0],
       failed: downloads?.failed ?? 0,
       times: stats?.peers === undefined
@@ -185,6 +201,12 @@ function listSeries(rows: readonly PeerRow[]): Series[] {
     group: chooseGroup(row),
     points: completeProgress(row),
   }));
+}
+
+function countFailedSearches(id: string, stats: RunStats | undefined): string {
+  const searches = stats?.searches?.find(({ peer }) => peer === id);
+  if (searches === undefined) return "-";
+  return markLowerBound(`${searches.failed} of ${searches.started}`, searches.unfinished > 0);
 }
 
 function renderTimes({ times, failed }: PeerRow): HtmlChild {

@@ -28,6 +28,9 @@ const METRIC_NOUNS: ReadonlyMap<string, string> = new Map([
   ["bytes", "bytes downloaded"],
   ["bytes.sent", "data sent"],
   ["lag", "event loop delay"],
+  ["peer:busy", "busy share"],
+  ["peer:wait", "mailbox wait"],
+  ["searches:failed", "failed searches"],
 ]);
 
 const SUFFIX_WORDS: Readonly<Record<string, string>> = {

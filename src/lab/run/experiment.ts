@@ -9,6 +9,7 @@ import { armTrigger, type TriggerCallback } from "./triggers.ts";
 import { randomForFiring } from "./randomness.ts";
 import { FaultRunner } from "./faults/fault_runner.ts";
 import { findOutcomeNotes } from "../notes/outcome_notes.ts";
+import { findOverloadNotes } from "../notes/overload_notes.ts";
 import { RunNotes } from "../notes/run_notes.ts";
 import type { Recorder } from "./recorder.ts";
 import type { RunOptions } from "./run_schedule.ts";
@@ -215,7 +216,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
    */
   toResult(
     schedule: Schedule,
-    { checks, stats }: Findings,
+    { checks, stats, stalledMs = 0 }: Findings,
     realStartTime: number,
     programChecks: readonly CheckResult[] = [],
   ): RunResult {
@@ -237,6 +238,11 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
     for (const fault of fired) {
       for (const note of findOutcomeNotes(fault, { schedule, result, starts: this.#starts })) {
         this.notes.add(fault.planned, fault.verb, note);
+      }
+    }
+    if (schedule.system === undefined) {
+      for (const note of findOverloadNotes(result, this.recorder.journal, stalledMs)) {
+        this.notes.addAboutRun(note);
       }
     }
     const notes = this.notes.all;

@@ -25,6 +25,8 @@ export interface FaultInjector {
 export interface Findings {
   readonly checks: readonly CheckResult[];
   readonly stats: RunStats;
+  /** The milliseconds for which the main thread of a live cluster could not run. */
+  readonly stalledMs?: number;
 }
 
 /** A running system under test: the built-in cluster, or a user's supervision tree. */

@@ -3,7 +3,13 @@
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { nearest } from "../../actors/util/text.ts";
 import type { RunStats, Samples } from "../results/run_result.ts";
-import { addUpSent, PEER_METRICS, restrictMetric, splitGroup } from "./peer_groups.ts";
+import {
+  addUpFailedSearches,
+  addUpSent,
+  PEER_METRICS,
+  restrictMetric,
+  splitGroup,
+} from "./peer_groups.ts";
 
 export type Unit = Samples["unit"];
 
@@ -104,6 +110,12 @@ function perFailover(
     };
 }
 
+/** Returns one sample for each peer, or none if the run did not measure `byPeer`. */
+function perPeer(byPeer: Readonly<Record<string, number>> | undefined): SampleSet {
+  if (byPeer === undefined) return NO_SAMPLES;
+  return { values: Object.values(byPeer), unfinished: [], peers: Object.keys(byPeer) };
+}
+
 /** The total time of each failover. A cluster lists its finished failovers in `stats.failovers`. */
 export const FAILOVER: Metric = {
   name: "failover",
@@ -196,6 +208,25 @@ export const METRICS: readonly Metric[] = [
   defineMetric("bytes.sent", "bytes", "bytes sent", (stats) => addUpSent(stats)),
   // A run without noticeable delay emits no lag event, which counts as 0.
   defineMetric("lag", "ms", "largest event loop delay", perClusterRun(({ lag }) => lag ?? 0)),
+  // The name of a user's sample cannot contain a colon, so these names hide none.
+  defineMetric(
+    "peer:busy",
+    "part",
+    "share of the time in which a peer was working",
+    ({ load }) => perPeer(load?.busy),
+  ),
+  defineMetric(
+    "peer:wait",
+    "ms",
+    "longest wait of a message in a peer's mailbox",
+    ({ load }) => perPeer(load?.wait),
+  ),
+  defineMetric(
+    "searches:failed",
+    "count",
+    "failed searches",
+    (stats) => addUpFailedSearches(stats),
+  ),
 ];
 
 /** Returns the measurements that any of `runs` recorded, including each kind of message. */

@@ -12,12 +12,20 @@ const TOTALS: ReadonlyMap<string, "done" | "failed" | "bytes"> = new Map([
   ["bytes", "bytes"],
 ]);
 
+/** The metrics that a run has by peer even without a download or a search. */
+const LOAD_METRICS: readonly string[] = ["peer:busy", "peer:wait"];
+
+/** The peers that each action and fault selected. */
+type Selections = Pick<PeerStats, "targets">;
+
 /** The metrics that can be restricted to a group. */
 export const PEER_METRICS: readonly string[] = [
   "download.time",
   "search.time",
   ...TOTALS.keys(),
   "bytes.sent",
+  "searches:failed",
+  ...LOAD_METRICS,
 ];
 
 /** Splits a name such as `download.time(riders).mean` into `download.time.mean` and `riders`. */
@@ -72,7 +80,7 @@ export function findAbsentPeers(name: string, peerCount: number): string | undef
   });
 }
 
-function isInGroup(peer: string, group: string, { targets }: PeerStats): boolean {
+function isInGroup(peer: string, group: string, { targets }: Selections): boolean {
   const { isNegated, terms } = parseGroup(group);
   const [number = NaN] = parsePeerRange(peer) ?? [];
   const isListed = terms.some((term) => {
@@ -83,7 +91,11 @@ function isInGroup(peer: string, group: string, { targets }: PeerStats): boolean
 }
 
 /** Returns those of `groups` that include `peer`, or none if the run did not record its peers. */
-export function listGroupsOf(peer: string, groups: readonly string[], peers?: PeerStats): string[] {
+export function listGroupsOf(
+  peer: string,
+  groups: readonly string[],
+  peers?: Selections,
+): string[] {
   if (peers === undefined) return [];
   const ids = Object.keys(peers.targets);
   return groups.filter((group) =>
@@ -101,15 +113,17 @@ export function restrictMetric(metric: Metric, group: string): Metric {
     ...metric,
     name: `${metric.name}(${group})`,
     samples(run) {
-      const { peers } = run.stats;
-      if (peers === undefined || findUnknownTerm(group, Object.keys(peers.targets)) !== undefined) {
+      const { peers, load } = run.stats;
+      const selections = LOAD_METRICS.includes(metric.name) ? load : peers;
+      if (!selections || findUnknownTerm(group, Object.keys(selections.targets)) !== undefined) {
         return { values: [], unfinished: [] };
       }
-      const isMember = (peer: string): boolean => isInGroup(peer, group, peers);
+      const isMember = (peer: string): boolean => isInGroup(peer, group, selections);
+      if (metric.name === "searches:failed") return addUpFailedSearches(run.stats, isMember);
       if (metric.name === "bytes.sent") return addUpSent(run.stats, isMember);
       return field === undefined
         ? filterSamples(metric.samples(run), isMember)
-        : addUp(peers.downloads.filter(({ peer }) => isMember(peer)), field);
+        : addUp(peers!.downloads.filter(({ peer }) => isMember(peer)), field);
     },
   };
 }
@@ -121,6 +135,22 @@ export function addUpSent(
 ): SampleSet {
   const members = traffic?.filter(({ peer }) => isMember(peer));
   return { values: members ? [sum(members.map(({ sent }) => sent))] : [], unfinished: [] };
+}
+
+/**
+ * Returns the sample of `searches:failed` for some peers, or none if the run did not count it. An
+ * unfinished search could still have failed, so it turns the count into a lower bound.
+ */
+export function addUpFailedSearches(
+  { searches }: RunStats,
+  isMember: (peer: string) => boolean = () => true,
+): SampleSet {
+  if (searches === undefined) return { values: [], unfinished: [] };
+  const members = searches.filter(({ peer }) => isMember(peer));
+  const total = sum(members.map(({ failed }) => failed));
+  return members.some(({ unfinished }) => unfinished > 0)
+    ? { values: [], unfinished: [total] }
+    : { values: [total], unfinished: [] };
 }
 
 function filterSamples(

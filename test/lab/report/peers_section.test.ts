@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { renderReport } from "../../../src/lab/report/mod.ts";
 import { PeerActivities } from "../../../src/lab/report/peer_activity.ts";
+import { play } from "../run/faults/support.ts";
 import { renderHtml } from "./sample.ts";
 
 // peer-2 leaves before peer-3 arrives, so peer-1 sends everything. peer-3 is too slow to finish.
@@ -147,4 +148,31 @@ test("a long transfer that two requests share counts once, and keeps evenly spre
   assert.deepEqual([progress[0], progress.at(-1)], [[0, 0], [5_000, 5_000]]);
   assert.ok(progress.length <= 400);
   assert.ok(progress.slice(1).every(([t], i) => t - progress[i]![0] < 100));
+});
+
+test("the table of peers shows each peer's busy share and wait, or says why it cannot", () => {
+  const wait = { "peer-1": 1_500, "peer-2": 2, "peer-3": 0 };
+  const busy = { "peer-1": 0.95, "peer-2": 0.125, "peer-3": 0 };
+  const renderLoad = (load: object, mode: "sim" | "live") =>
+    render({ ...result, mode, stats: { ...result.stats, load: { wait, targets: {}, ...load } } });
+  const page = renderLoad({ busy }, "sim");
+  assert.deepEqual(readColumn(page, "Busy"), ["95.0 %", "12.5 %", "0.0 %"]);
+  assert.deepEqual(readColumn(page, "Longest wait"), ["1500 ms", "2 ms", "0 ms"]);
+  const onDeno = renderLoad({}, "live");
+  assert.deepEqual(readColumn(onDeno, "Busy"), Array(3).fill("not measured"));
+  assert.match(onDeno, /cannot measure how busy a thread is/);
+  assert.equal(readColumn(render(), "Busy"), undefined);
+  assert.match(render(), /In simulation, a peer is busy only under/);
+});
+
+test("a run without downloads has a table of peers if a peer was slow", async () => {
+  const { schedule, result, lines } = await play(
+    ["at: 0s, do: slow, who: 2, by: 10ms"],
+    "cluster: { peers: 2, tracker: 1 }\nwork: [{ at: 1s, do: search, who: 2 }]",
+  );
+  const traced = [{ why: "the run", result, lines }];
+  const page = renderHtml({ ...input, schedule, results: [result], traced });
+  assert.match(readColumn(page, "Busy")!.join(), /^0\.0 %,[1-9]\d\.\d %$/);
+  assert.deepEqual(readColumn(page, "Failed searches"), ["-", "0 of 1"]);
+  for (const title of ["Progress", "Sent"]) assert.equal(readColumn(page, title), undefined);
 });

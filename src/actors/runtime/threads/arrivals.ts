@@ -5,6 +5,7 @@ import type { Envelope } from "../../codec/envelope.ts";
 import type { Clock } from "../../mod.ts";
 import { bisect } from "../../util/bisect.ts";
 import { ArrivalOrder } from "../core/faults/message_rule.ts";
+import type { LoadMeter } from "../core/thread_load.ts";
 import type { Arrival } from "./packing.ts";
 
 /** The longest single wait. Longer delays exceed the range of `setTimeout`. */
@@ -17,13 +18,19 @@ const MAX_WAIT_MS = 2 ** 31 - 1;
 export class Arrivals {
   readonly #clock: Pick<Clock, "now">;
   readonly #deliver: (envelopes: readonly Envelope[]) => void;
+  readonly #load: LoadMeter | undefined;
   /** Sorted by due time. */
   #inFlight: { readonly due: number; readonly envelopes: readonly Envelope[] }[] = [];
   readonly #order = new ArrivalOrder();
   #cancelTimer: (() => void) | undefined;
   readonly #waiters: (() => void)[] = [];
 
-  constructor(clock: Pick<Clock, "now">, deliver: (envelopes: readonly Envelope[]) => void) {
+  constructor(
+    clock: Pick<Clock, "now">,
+    deliver: (envelopes: readonly Envelope[]) => void,
+    load?: LoadMeter,
+  ) {
+    this.#load = load;
     this.#clock = clock;
     this.#deliver = deliver;
   }
@@ -62,6 +69,7 @@ export class Arrivals {
     this.#cancelTimer?.();
     const [next] = this.#inFlight;
     this.#cancelTimer = next && wakeAfter(next.due - this.#clock.now(), this.#deliverDue);
+    for (const { envelopes, due } of arrived) this.#load?.onReceived(envelopes, due);
     if (arrived.length > 0) this.#deliver(arrived.flatMap(({ envelopes }) => envelopes));
     for (const fn of this.#waiters.splice(0)) this.whenDelivered(fn);
   };

@@ -51,6 +51,9 @@ const [INDIRECT_ASK, INDIRECT_TELL] = [5, 6];
 /** Marks the first entry of a delayed batch. It is followed by the fields of an `Arrival`. */
 const DELAYED = 7;
 const DELAYED_ENTRY_LENGTH = 4;
+/** Marks the first entry of a batch whose wait is measured. It is followed by the time of posting. */
+const POSTED = 8;
+const POSTED_ENTRY_LENGTH = 2;
 
 /** When the receiver may deliver a delayed batch. */
 export interface Arrival {
@@ -74,6 +77,21 @@ export function arrivalOf(packed: PackedBatch): Arrival | undefined {
     isOrdered: packed[2] as boolean,
     lane: packed[3] as Arrival["lane"],
   };
+}
+
+export function withPostingTime(packed: PackedBatch, time: number): PackedBatch {
+  return [POSTED, time, ...packed];
+}
+
+/** Returns `undefined` if the sender did not add the time. */
+export function postingTimeOf(packed: PackedBatch): number | undefined {
+  return packed[0] === POSTED ? packed[1] as number : undefined;
+}
+
+function findFirstMessage(packed: PackedBatch): number {
+  const kind = packed[0];
+  if (kind === DELAYED) return DELAYED_ENTRY_LENGTH;
+  return kind === POSTED ? POSTED_ENTRY_LENGTH : 0;
 }
 
 /** The fields that consecutive requests share, which are written only once. */
@@ -162,7 +180,7 @@ class Unpacker {
 
   constructor(packed: PackedBatch) {
     this.#packed = packed;
-    this.#at = packed[0] === DELAYED ? DELAYED_ENTRY_LENGTH : 0;
+    this.#at = findFirstMessage(packed);
   }
 
   envelopes(): Envelope[] {

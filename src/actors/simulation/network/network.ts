@@ -190,6 +190,8 @@ export interface Route {
 export class Arrival implements WorldEvent {
   readonly loop: ThreadLoop;
   cancelled = false;
+  /** The virtual time at which the message reached its thread, which may handle it later. */
+  arrivedAt = 0;
   readonly message: NetworkMessage;
   readonly #receive: (message: NetworkMessage) => void;
 

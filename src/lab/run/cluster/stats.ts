@@ -5,6 +5,7 @@ import type { Traffic } from "../../../p2p/peer/traffic.ts";
 import type { SeenDownload } from "../../results/observations.ts";
 import {
   inOrder,
+  type LoadStats,
   type PeerStats,
   type RunStats,
   type TraceLine,
@@ -50,6 +51,7 @@ interface ClusterRun {
   readonly searches: readonly PeerInterval[];
   readonly targets: PeerStats["targets"];
   readonly traffic: Traffic;
+  readonly load: Omit<LoadStats, "targets">;
   readonly userSamples: NamedSamples;
   readonly end: RunEnd;
 }
@@ -93,6 +95,8 @@ export function computeRunStats(run: ClusterRun): RunStats {
       },
     }),
     traffic: listTraffic(run.traffic, planPeerIds(plan)),
+    load: { ...run.load, targets: run.targets },
+    searches: countSearches(searches, end),
     ...(lag !== undefined && { lag }),
     samples: {
       ...outageSamples(outages, end, messages),
@@ -112,6 +116,17 @@ function listTraffic(traffic: Traffic, peers: readonly string[]): NonNullable<Ru
     const sent = traffic.read(peer, "sent");
     return { peer, sent, wasted: sent - delivered, received: traffic.read(peer, "received") };
   }).filter(({ sent, received }) => sent + received > 0);
+}
+
+function countSearches(
+  searches: readonly PeerInterval[],
+  end: RunEnd,
+): NonNullable<RunStats["searches"]> {
+  return [...groupBy(searches, ({ peer }) => peer)].map(([peer, own]) => {
+    const failed = own.filter(({ failedAt }) => failedAt !== undefined).length;
+    const done = own.filter((search) => endsInTime(search, end)).length;
+    return { peer, started: own.length, failed, unfinished: own.length - done - failed };
+  });
 }
 
 function totalsByPeer(

@@ -64,6 +64,7 @@ describe("saved runs", () => {
     const edits = [
       ({ stats }: RunResult) => ({ stats: { ...stats, samples: undefined, unavailable: 1 } }),
       ({ stats }: RunResult) => ({ stats: { ...stats, traffic: undefined } }),
+      ({ stats }: RunResult) => ({ stats: { ...stats, load: undefined, searches: undefined } }),
       ({ stats }: RunResult) => ({ stats: { ...stats, samples: {} } }),
     ];
     for (const edit of edits) {

@@ -1,0 +1,115 @@
+// Finds what overloaded a run of the cluster, and whether the cluster was unusable as a result.
+
+import { pluralize } from "../../actors/util/text.ts";
+import { formatDuration } from "../../actors/util/units.ts";
+import {
+  type FiredFault,
+  type LoadStats,
+  measuredMs,
+  type RunResult,
+  type TraceLine,
+} from "../results/run_result.ts";
+import { sum } from "../statistics/descriptive.ts";
+import type { NoteDraft } from "./run_notes.ts";
+
+/** A peer is saturated if it was busy for this share of the run. */
+const SATURATED_BUSY_SHARE = 0.9;
+/** A peer is also saturated if a message waited this long, which reveals a shorter overload. */
+const SATURATED_WAIT_MS = 1_000;
+/** A process is starved if its main thread could not run for this share of the run. */
+const STARVED_SHARE = 0.2;
+/** The share of searches without a result from which a run has a note. */
+const LOST_SEARCH_SHARE = 0.1;
+/** The number of saturated peers that a note names after the worst one. */
+const MAX_OTHER_PEERS = 3;
+
+export function isSaturated(peer: string, load: LoadStats | undefined): boolean {
+  return (load?.busy?.[peer] ?? 0) >= SATURATED_BUSY_SHARE ||
+    (load?.wait[peer] ?? 0) >= SATURATED_WAIT_MS;
+}
+
+/** @param stalledMs the time for which the main thread of a live run could not run */
+export function* findOverloadNotes(
+  result: RunResult,
+  journal: readonly TraceLine[],
+  stalledMs: number,
+): Iterable<NoteDraft> {
+  const { load } = result.stats;
+  const saturated = Object.keys(load?.wait ?? {}).filter((peer) => isSaturated(peer, load));
+  // In a starved process, messages wait for the machine and not for their peer.
+  if (stalledMs > STARVED_SHARE * result.ms) yield describeStarvation(stalledMs / result.ms);
+  else if (saturated.length > 0) yield describeSaturation(saturated, load!, journal);
+  yield* findMissingTracker(result);
+  yield* findLostSearches(result, saturated.length > 0);
+}
+
+function formatShare(share: number): string {
+  return `${Math.round(100 * share)}%`;
+}
+
+function describeStarvation(share: number): NoteDraft {
+  const text = `the process was starved: its main thread could not run for ${formatShare(share)} ` +
+    "of the time. This machine may be overloaded, which distorts the times and can fail checks.";
+  return { kind: "starved", text };
+}
+
+function describeSaturation(
+  saturated: readonly string[],
+  { busy, wait }: LoadStats,
+  journal: readonly TraceLine[],
+): NoteDraft {
+  const [worst = "", ...others] = [...saturated].sort((a, b) => wait[b]! - wait[a]!);
+  const subject = listTrackers(journal).includes(worst) ? `${worst} (tracker)` : worst;
+  const work = busy === undefined
+    ? ""
+    : `it was busy for ${formatShare(busy[worst]!)} of the run, and `;
+  const unnamed = others.length - MAX_OTHER_PEERS;
+  const more = others.length === 0
+    ? ""
+    : ` Also saturated: ${others.slice(0, MAX_OTHER_PEERS).join(", ")}${
+      unnamed > 0 ? ` and ${unnamed} more` : ""
+    }.`;
+  const text = `${subject} was saturated: ${work}messages waited up to ` +
+    `${formatDuration(wait[worst]!)} in its mailbox.${more} Measure peer:busy and peer:wait to ` +
+    "compare the peers.";
+  return { kind: "saturated", text };
+}
+
+/** Lists the tracker at time 0 and its successors. */
+function listTrackers(journal: readonly TraceLine[]): (string | undefined)[] {
+  const wins = journal.filter(({ kind }) => kind === "election.win");
+  return wins.filter((_, i) => (wins[i + 1]?.t ?? Infinity) > 0).map(({ peer }) => peer);
+}
+
+/** An outage that lasts as long as its fault, such as a partition, is what the scenario states. */
+function* findMissingTracker(result: RunResult): Iterable<NoteDraft> {
+  const { fired, stats: { unavailable, spurious } } = result;
+  const ms = measuredMs(result);
+  const faultMs = sum(
+    fired.filter(canDisableTracker).map(({ at, undoneAt = at }) => undoneAt - at),
+  );
+  const isRepeating = spurious > 1;
+  if (unavailable - (isRepeating ? 0 : faultMs) <= ms / 2) return;
+  const elections = isRepeating ? `, and held ${pluralize(spurious, "spurious election")}` : "";
+  const text = `the cluster had no tracker for ${formatShare(unavailable / ms)} of the run` +
+    `${elections}. If its peers are slow or distant, use a profile with longer timeouts.`;
+  yield { kind: "no-tracker", text };
+}
+
+/** A fault that only delays a peer or its messages leaves the election possible. */
+function canDisableTracker({ verb, with: { blocked, held, loss } }: FiredFault): boolean {
+  return verb === "link" ? Boolean(blocked || held || loss) : verb !== "slow";
+}
+
+/** Without a saturated peer, a search is unfinished only because it began just before the end. */
+function* findLostSearches({ stats }: RunResult, hasSaturatedPeer: boolean): Iterable<NoteDraft> {
+  const count = (field: "started" | "failed" | "unfinished"): number =>
+    sum(stats.searches?.map((peer) => peer[field]) ?? []);
+  const unfinished = hasSaturatedPeer ? count("unfinished") : 0;
+  const lost = count("failed") + unfinished;
+  if (lost <= LOST_SEARCH_SHARE * count("started")) return;
+  const outcome = unfinished > 0 ? "failed or did not finish" : "failed";
+  const text = `${lost} of ${pluralize(count("started"), "search", "searches")} ${outcome}. ` +
+    "To check searches, set thresholds on searches:failed and search.time.";
+  yield { kind: "lost-searches", text };
+}

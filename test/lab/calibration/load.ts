@@ -1,0 +1,48 @@
+// Calibrates `peer:busy` and `peer:wait` against bursts of calls with a known cost and rate.
+
+import { openCluster } from "../../../src/lab/run/cluster/cluster_subject.ts";
+import type { Mode } from "../../../src/lab/results/run_result.ts";
+import { findMetric } from "../../../src/lab/statistics/mod.ts";
+import { Dice } from "./draw.ts";
+import type { Expectation } from "./expectations.ts";
+import { toSchedule } from "./observe.ts";
+
+const BURSTS = 2;
+const PERIOD_MS = 500;
+const UNTIL_MS = BURSTS * PERIOD_MS + 100;
+/** The fraction by which a figure may differ from the model. Half of a figure is never accepted. */
+const TOLERANCES = { sim: 1e-6, live: 0.25 };
+
+/**
+ * The cluster has one peer with rare timers, so the calls are its only work. They arrive faster than
+ * it handles them, so each call of a burst waits longer than the previous one.
+ *
+ * @param scale the factor by which all durations are stretched
+ */
+export async function compareLoad(mode: Mode, seed: number, scale = 1): Promise<Expectation[]> {
+  const dice = new Dice(seed);
+  const [calls, costMs, gapMs] = [dice.pick(6, 8), dice.pick(20, 30, 40), dice.pick(2, 5)];
+  const schedule = await toSchedule({
+    cluster: { peers: 1, tracker: 1, latency: 20, timers: { heartbeat: "1m", timeout: "4m..5m" } },
+    faults: [{ at: 0, do: "slow", who: 1, by: costMs }],
+    until: UNTIL_MS,
+  }, scale);
+  await using run = await openCluster({ seed: String(seed), mode, plan: schedule.cluster });
+  const peer = run.subject.cluster.peer(1);
+  const replies = Array.from({ length: BURSTS * calls }, async (_, i) => {
+    await run.until(scale * (100 + Math.floor(i / calls) * PERIOD_MS + i % calls * gapMs));
+    await peer.cancel("no such transfer");
+  });
+  const [findings] = await Promise.all([run.play(schedule), ...replies]);
+  const expect = (what: string, stated: number): Expectation[] =>
+    findMetric(what).samples(findings).values.map((seen) => ({
+      what,
+      seen,
+      least: stated * (1 - TOLERANCES[mode]),
+      most: stated * (1 + TOLERANCES[mode]),
+    }));
+  return [
+    ...expect("peer:busy", BURSTS * calls * costMs / UNTIL_MS),
+    ...expect("peer:wait", scale * (calls - 1) * (costMs - gapMs)),
+  ];
+}
