@@ -99,7 +99,10 @@ export class CodeGuard implements Disposable {
   #warnOfEdit(code: CodeSnapshot): void {
     if (this.#findSuspect(code) !== undefined) return;
     const changed = findChanged(code.files);
-    if (changed !== undefined) this.#listener.onCodeChange(changed.path, "not loaded");
+    if (changed === undefined) return;
+    // An unlisted module may have imported the file on a new thread.
+    const use = this.#loads.hasLoadedUnlistedFile ? "unknown" : "not loaded";
+    this.#listener.onCodeChange(changed.path, use);
   }
 
   [Symbol.dispose](): void {
