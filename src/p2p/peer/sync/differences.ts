@@ -1,5 +1,6 @@
 // Tracks and describes the differences between a synced folder and its source.
 
+import { backoffDelay } from "../../../actors/backoff.ts";
 import { pluralize } from "../../../actors/util/text.ts";
 import type { Found } from "../protocol.ts";
 import type { Difference, DifferenceReason, FailedFile } from "../reports.ts";
@@ -7,8 +8,8 @@ import { describeUnavailable } from "../download/resolve_version.ts";
 import type { LocalCopy } from "../download/local_copy.ts";
 import { type KeepAction, WITHDRAWN } from "./plan.ts";
 
-/** For a failed download or deletion in a synced folder. It doubles with each failure. */
-const RETRY_DELAY_MS = { min: 2_000, max: 30_000 };
+/** The delays before a failed download or deletion in a synced folder is retried. */
+const RETRY_DELAYS = { firstMs: 2_000, maxMs: 30_000 };
 
 /** The maximum number of out-of-sync files that a folder's status lists individually. */
 const MAX_LISTED = 100;
@@ -43,14 +44,16 @@ export interface SyncFailure {
   readonly retryAt: number | undefined;
 }
 
+/** @param jitter a random number from 0 (inclusive) to 1 (exclusive) */
 export function nextFailure(
   previous: SyncFailure | undefined,
   why: string,
   version: Found | undefined,
   now: number,
+  jitter: number,
 ): SyncFailure {
   const attempts = (previous?.attempts ?? 0) + 1;
-  const delay = Math.min(RETRY_DELAY_MS.max, RETRY_DELAY_MS.min * 2 ** (attempts - 1));
+  const delay = backoffDelay(RETRY_DELAYS, attempts - 1, () => jitter);
   return { why, version, attempts, retryAt: now + delay };
 }
 

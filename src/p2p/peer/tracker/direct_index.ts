@@ -1,5 +1,6 @@
 // Finds files without a tracker, by asking the connected peers directly.
 
+import { backoffDelay } from "../../../actors/backoff.ts";
 import type { ActorContext } from "../../../actors/mod.ts";
 import type { PeerDirectory } from "../directory.ts";
 import { NotTrackerError } from "../errors.ts";
@@ -13,8 +14,8 @@ export const DIRECT_EPOCH = 0;
 const MAX_ELECTION_WAIT_MS = 2_000;
 /** After this time without a query, the index closes and cancels its subscriptions. */
 const IDLE_TIMEOUT_MS = 60_000;
-/** How long a subscription may stay unanswered before it is repeated. The time doubles each time. */
-const RESUBSCRIBE_MS = 1_000;
+/** The delays before an unanswered subscription is repeated. Even with jitter, each exceeds 1 s. */
+const RESUBSCRIBE_DELAYS = { firstMs: 1_400, maxMs: IDLE_TIMEOUT_MS };
 
 interface Subscription {
   readonly ref: PeerRef;
@@ -147,12 +148,12 @@ export class DirectIndex {
   #subscribeToAll(open: OpenIndex): void {
     for (const [peer, ref] of this.#directory.others()) {
       if (open.subscriptions.get(peer)?.ref.id === ref.id) continue;
-      this.#subscribe(open, peer, ref, RESUBSCRIBE_MS);
+      this.#subscribe(open, peer, ref, 0);
     }
   }
 
-  /** Repeats the request, with a doubled delay, if no announcement arrives within `timeoutMs`. */
-  #subscribe(open: OpenIndex, peer: string, ref: PeerRef, timeoutMs: number): void {
+  /** Repeats the request after growing delays, until an announcement arrives. */
+  #subscribe(open: OpenIndex, peer: string, ref: PeerRef, retries: number): void {
     const subscription = { ref, cancel: new AbortController(), answered: false };
     open.subscriptions.get(peer)?.cancel.abort();
     open.subscriptions.set(peer, subscription);
@@ -162,11 +163,12 @@ export class DirectIndex {
     ref.with({ timeout: Infinity, signal }).ask.subscribe(this.#self).catch(() => {});
     // Subscribe again if no announcement arrives, because simulated message loss may have dropped
     // the request.
-    this.#ctx.after(timeoutMs, () => {
+    const delayMs = backoffDelay(RESUBSCRIBE_DELAYS, retries, () => this.#ctx.random.next());
+    this.#ctx.after(delayMs, () => {
       if (subscription.answered || signal.aborted || this.#directory.get(peer)?.id !== ref.id) {
         return;
       }
-      this.#subscribe(open, peer, ref, Math.min(2 * timeoutMs, IDLE_TIMEOUT_MS));
+      this.#subscribe(open, peer, ref, retries + 1);
     });
   }
 

@@ -1,6 +1,7 @@
 // Registers the elected tracker in the name registry, as `p2p.tracker.current` and
 // `p2p.tracker.epoch.<N>`.
 
+import { backoffDelay } from "../../../actors/backoff.ts";
 import {
   type ActorContext,
   AlreadyRegisteredError,
@@ -10,9 +11,8 @@ import {
 } from "../../../actors/mod.ts";
 import { CURRENT_NAME, epochName } from "../../../distributed/election/mod.ts";
 
-/** The delay before a failed registration is retried doubles up to the maximum. */
-const MIN_RETRY_DELAY_MS = 100;
-const MAX_RETRY_DELAY_MS = 2_000;
+/** The delays before a failed registration is retried. */
+const RETRY_DELAYS = { firstMs: 100, maxMs: 2_000 };
 
 /**
  * Registers this peer in the name registry while it is the tracker, as `p2p.tracker.current` and
@@ -34,7 +34,7 @@ export class TrackerNames {
   /** The epoch for which registration has succeeded. */
   #registeredEpoch: number | undefined;
   #busy = false;
-  #retryDelayMs = MIN_RETRY_DELAY_MS;
+  #retries = 0;
   #violationEpoch: number | undefined;
 
   /** @param onHigherEpoch called if the registry has a tracker with a higher epoch */
@@ -48,7 +48,7 @@ export class TrackerNames {
   /** Retries the registration until it succeeds or {@linkcode withdraw} is called. */
   claim(epoch: number): void {
     this.#wantedEpoch = epoch;
-    this.#retryDelayMs = MIN_RETRY_DELAY_MS;
+    this.#retries = 0;
     // Register in a later event loop iteration. The new tracker's first heartbeats are more
     // urgent, because the other peers are waiting for them.
     this.#ctx.after(0, () => void this.#reconcile());
@@ -93,8 +93,8 @@ export class TrackerNames {
         epoch: wanted,
         error: toError(error),
       });
-      this.#ctx.after(this.#retryDelayMs, () => void this.#reconcile());
-      this.#retryDelayMs = Math.min(this.#retryDelayMs * 2, MAX_RETRY_DELAY_MS);
+      const delayMs = backoffDelay(RETRY_DELAYS, this.#retries++, () => this.#ctx.random.next());
+      this.#ctx.after(delayMs, () => void this.#reconcile());
       return false;
     }
   }

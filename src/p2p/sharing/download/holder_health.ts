@@ -1,5 +1,6 @@
 // Decides whether a download waits for a holder, also asks another holder, or drops the holder.
 
+import { backoffDelay } from "../../../actors/backoff.ts";
 import { unlessAborted } from "../../../actors/clock.ts";
 import type { Abortable } from "../../../actors/mod.ts";
 import {
@@ -25,8 +26,9 @@ const QUEUE_CHECK_INTERVAL_MS = 250;
  */
 const FAILURES = { delayMs: 1_000, max: 3 };
 
-/** The pause after a busy reply doubles each time. After `max` pauses, the holder is dropped. */
-const BUSY_PAUSES = { firstMs: 100, max: 6 };
+/** The pauses after busy replies. After `MAX_BUSY_PAUSES` of them, the holder is dropped. */
+const BUSY_PAUSES = { firstMs: 100, maxMs: 3_200 };
+const MAX_BUSY_PAUSES = 6;
 const BUSY_ERROR_CODES: readonly string[] = [
   "too_many",
   "mailbox_full",
@@ -202,10 +204,11 @@ export class HolderHealth {
 
   /** Pauses a busy holder. After any other error, the holder must be dropped. */
   recordFailure(error: unknown, isForChunk: boolean): "wait" | "drop" {
-    const { clock } = this.#options;
-    if (BUSY_ERROR_CODES.includes(codeOf(error)) && this.#busyReplies < BUSY_PAUSES.max) {
+    const { clock, random } = this.#options;
+    if (BUSY_ERROR_CODES.includes(codeOf(error)) && this.#busyReplies < MAX_BUSY_PAUSES) {
       if (!this.isPaused) {
-        this.pausedUntil = clock.now() + BUSY_PAUSES.firstMs * 2 ** this.#busyReplies++;
+        const pauseMs = backoffDelay(BUSY_PAUSES, this.#busyReplies++, () => random.next());
+        this.pausedUntil = clock.now() + pauseMs;
       }
       return "wait";
     }

@@ -20,13 +20,13 @@ export function createTime() {
   return { clock, timers, after, pass: (ms: number) => clock.run(after(ms)) };
 }
 
-/** The default random numbers keep the order of the holders. */
+/** The default random numbers keep the order of the holders, and add no jitter. */
 export function createSwarm(
   holders: string,
   more: Partial<SwarmOptions> = {},
   time = createTime(),
 ) {
-  const random = { below: (count: number) => count - 1 };
+  const random = { below: (count: number) => count - 1, next: () => 0 };
   const options = { clock: time.clock, random, holders: [...holders], ...more } as SwarmOptions;
   return { ...time, swarm: new Swarm(options) };
 }

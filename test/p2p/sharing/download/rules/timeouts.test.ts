@@ -14,7 +14,7 @@ function createHealth(options: object = {}, hasAlternative = false) {
   const { signal } = new AbortController();
   const wakes: number[] = [];
   const health = new HolderHealth("a", {
-    options: { clock: time.clock, ...options },
+    options: { clock: time.clock, random: { next: () => 0 }, ...options },
     signal,
     membersExcept: () => [{ id: "b", lacks: new Set(hasAlternative ? [] : [0]) }],
     wake: () => wakes.push(time.clock.now()),
@@ -156,6 +156,12 @@ describe("a holder that fails", () => {
       assert.equal(health.isPaused, true);
     });
   }
+
+  it("is paused for a random time, so that its downloaders do not return together", () => {
+    const { health } = createHealth({ random: { next: () => 0.5 } });
+    health.recordFailure(errorWith("busy"), true);
+    assert.equal(health.pausedUntil, 87.5);
+  });
 
   it("is paused twice as long each time, and is dropped after six pauses", async () => {
     const { health, clock, pass } = createHealth();
