@@ -76,7 +76,10 @@ function* findClockReset(fault: FiredFault, outcome: Outcome): Iterable<NoteDraf
 function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): Iterable<NoteDraft> {
   const isShort = Number(fault.with["ms"]) < timersOf(schedule.cluster).heartbeat;
   if (result.mode !== "sim" || !isShort) return;
-  if (fault.peers.some((peer) => isSaturated(peer, result.stats.load))) return;
+  // The fault then stands for the cost of a message, and not for a delay.
+  const isAboutLoad = schedule.measure?.some((stat) => stat.startsWith("peer:")) ||
+    fault.peers.some((peer) => isSaturated(peer, result.stats.load));
+  if (isAboutLoad) return;
   const text = "did not delay events that reached an idle peer, because a simulated peer is " +
     'busy after each event. To delay every message, use a "link" fault with "delay".';
   yield { kind: "idle-slowdown", text };

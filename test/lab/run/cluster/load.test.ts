@@ -80,6 +80,12 @@ test("a note names a saturated tracker, in place of the note about an idle peer"
   assert.deepEqual(samplesOf("searches:failed", result), { values: [], unfinished: [0] });
 });
 
+test("a short slowdown has no note if the scenario measures the load", async () => {
+  const slow = ["at: 0s, do: slow, who: 1, by: 1ms"];
+  assert.match(listNotes((await play(slow, PATIENT)).result), /did not delay/);
+  assert.equal(listNotes((await play(slow, `${PATIENT}\nmeasure: [peer:busy]`)).result), "");
+});
+
 test("failed searches are counted by peer, and have a note", async () => {
   const { result } = await play(
     ["at: 550ms, do: crash, who: 2", "at: 250ms, do: pause, who: 1, for: 400ms"],
