@@ -25,9 +25,26 @@ describe("the model checker with leases and voter changes", () => {
     it(`finds no violation in the election: ${JSON.stringify(bounds)}`, () => {
       const { verdict, left, violation, seen } = verify(bounds);
       assert.deepEqual([verdict, left, violation], ["holds", 0, undefined]);
-      for (const tag of ["win", "lease_gained", "resign", "cede"]) assert.ok(seen.includes(tag));
+      for (const tag of ["win", "lease_gained", "resign", "cede", "backlog"]) {
+        assert.ok(seen.includes(tag), tag);
+      }
     });
   }
+
+  it("shows how a repeated heartbeat that extends the lease lets two trackers serve", () => {
+    const { violation } = verify({ leases: true, step: stepWith("repeat-extends-lease") });
+    assert.equal(violation?.invariant, "I6");
+    assert.ok(violation!.story.some(({ does }) => /repeats its heartbeat/.test(does.join())));
+  });
+
+  it("finds a follower that ends its promise on a repeated heartbeat", () => {
+    const careless: StepFunction = (state, event, now, rnd) => {
+      const next = step(state, event, now, rnd);
+      const isRepeated = event.kind === "message" && "needsNoReply" in event.message;
+      return isRepeated ? { ...next, state: { ...next.state, lastHeard: NEVER } } : next;
+    };
+    assert.equal(verify({ leases: true, step: careless }).violation?.invariant, "I6");
+  });
 
   it("shows how a forgotten promise lets two trackers serve at the same time", () => {
     const bounds = { peers: 3, epochs: 2, restarts: 1, leases: true };

@@ -4,12 +4,12 @@ import type { PeerId } from "./config.ts";
 import type { Effect, Event } from "./events.ts";
 import { addRound } from "./lease.ts";
 import { heartbeat } from "./messages.ts";
-import { skipLaggingPeers } from "./pacing.ts";
+import { paceHeartbeat } from "./pacing.ts";
 import type { DurableRecord } from "./record.ts";
 import { isWriting, type State } from "./state.ts";
 import { FOREVER, type Rnd } from "./timers.ts";
 import type { TraceEvent } from "./trace.ts";
-import type { Message, Outgoing } from "./wire.ts";
+import type { Heartbeat, Message, Outgoing } from "./wire.ts";
 
 /**
  * A mutable copy of the state, private to the current step. Its arrays are shared with the previous
@@ -56,7 +56,7 @@ function copyState(state: State): DraftState {
     acks: state.acks,
     ackBase: state.ackBase,
     graceUntil: state.graceUntil,
-    servedUntil: state.servedUntil,
+    servedAt: state.servedAt,
     repeatedAt: state.repeatedAt,
     holders: state.holders,
     change: state.change,
@@ -104,11 +104,15 @@ export function sendHeartbeatRound(draft: Draft): void {
   s.seq++;
   s.sent = addRound(s.sent, s.settings, now);
   setDeadline(draft, now + s.settings.heartbeat);
-  const message = heartbeat(s);
-  if (s.lagging.length === 0) return broadcastToAll(draft, message);
-  const skipped = [s.settings.peerId, ...skipLaggingPeers(s, now)];
+  sendHeartbeat(draft, heartbeat(s));
+}
+
+/** Sends `message` to all voters and learners, except for lagging peers that must catch up. */
+export function sendHeartbeat(draft: Draft, message: Heartbeat): void {
+  const { s, now } = draft;
+  const skipped = paceHeartbeat(s, now);
   for (const peer of [...s.config.voters, ...s.learners]) {
-    if (!skipped.includes(peer)) send(draft, peer, message);
+    if (peer !== s.settings.peerId && !skipped.includes(peer)) send(draft, peer, message);
   }
 }
 
@@ -220,7 +224,5 @@ export function halt(draft: Draft): void {
 
 export function setLearners({ s }: Draft, peers: readonly PeerId[]): void {
   const { config, settings } = s;
-  // A peer may have restarted, and then needs every heartbeat. The next replies restore the list.
-  s.lagging = [];
   s.learners = peers.filter((peer) => peer !== settings.peerId && !config.voters.includes(peer));
 }

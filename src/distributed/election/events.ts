@@ -48,6 +48,11 @@ export type Event =
    * down (see row 28 in docs/election.md).
    */
   | { readonly kind: "registry_epoch"; readonly epoch: number }
+  /**
+   * `peer` has connected or disconnected, so the lag that it reported no longer applies (see row 34
+   * in docs/election.md).
+   */
+  | { readonly kind: "peer_changed"; readonly peer: PeerId }
   /** Replaces the list of peers outside the voter set that receive heartbeats. */
   | { readonly kind: "learners"; readonly peers: readonly PeerId[] }
   /**
@@ -81,7 +86,10 @@ export type Event =
    * heartbeats. A value of 0 resets the lag.
    */
   | { readonly kind: "lag"; readonly ms: number }
-  /** The host is handling other messages, behind which the tracker's timer may be waiting. */
+  /**
+   * The host is handling other messages, behind which the tracker's timer may be waiting (see row 35
+   * in docs/election.md).
+   */
   | { readonly kind: "busy" }
   /**
    * The peer's clock may have stopped for `ms`, such as during system sleep. The host must deliver

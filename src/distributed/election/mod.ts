@@ -47,7 +47,7 @@ export type { Effect, Event } from "./events.ts";
 export { awaitsDisk } from "./rules/slow_votes.ts";
 export { isServing, leaseUntil, sentAt } from "./lease.ts";
 export { isConfigAgreed } from "./rules/membership.ts";
-export { isHeartbeatOverdue } from "./rules/backlog.ts";
+export { isHeartbeatOverdue, lastRoundAt } from "./rules/backlog.ts";
 export * from "./names.ts";
 export {
   createTornWrite,
@@ -61,6 +61,6 @@ export { readMessage } from "./wire.ts";
 export { countsForVoter, step, stepOf } from "./step.ts";
 export type { Step, StepFunction } from "./draft.ts";
 export { successorsOf } from "./rules/succession.ts";
-export { FOREVER, lagAllowance, NEVER } from "./timers.ts";
+export { FOREVER, lagAllowance, NEVER, stallAllowance } from "./timers.ts";
 export type { ChangeRefusal, ElectionSteps, Role, TraceEvent } from "./trace.ts";
 export type * from "./wire.ts";

@@ -1,44 +1,58 @@
-// Spaces the heartbeats to a follower that reports lag, so that they do not pile up in its mailbox.
-// The follower extends its election timeout by the same lag, so the longer gaps start no election.
+// Paces the heartbeats to a follower that reports lag, so that they do not pile up in its mailbox
+// (see rows 33, 34 in docs/election.md). The follower extends its election timeout by the same lag,
+// so the longer gaps start no election.
 
 import type { PeerId } from "./config.ts";
 import type { DraftState } from "./draft.ts";
+import type { State } from "./state.ts";
+import { lagAllowance, NEVER } from "./timers.ts";
 import type { HeartbeatReply } from "./wire.ts";
 
 /** A follower whose last reply reported lag. */
 export interface LaggingPeer {
   readonly peer: PeerId;
+  /** The reported lag, in milliseconds. */
   readonly lag: number;
   /** The last heartbeat round that was sent to the peer. */
   readonly seq: number;
-  /** When that round was sent, or `undefined` if the peer has acknowledged it. */
-  readonly sentAt: number | undefined;
+  /** When that round was sent, or `NEVER` once the peer has acknowledged it. */
+  readonly sentAt: number;
 }
 
+/** Starts, updates or ends the pacing of the follower that has sent `reply`. */
 export function recordLag(s: DraftState, peer: PeerId, reply: HeartbeatReply, now: number): void {
-  if (reply.lag === undefined && s.lagging.length === 0) return;
-  const others = s.lagging.filter((each) => each.peer !== peer);
-  const last = s.lagging.find((each) => each.peer === peer) ?? { seq: s.seq, sentAt: now };
-  const sentAt = reply.seq >= last.seq ? undefined : last.sentAt;
-  const { lag } = reply;
-  s.lagging = lag === undefined ? others : [...others, { peer, lag, seq: last.seq, sentAt }];
+  const known = s.lagging.find((each) => each.peer === peer);
+  if (known !== undefined) endPacing(s, peer);
+  if (reply.lag === undefined) return;
+  const { seq, sentAt } = known ?? { seq: s.seq, sentAt: now };
+  const lag = lagAllowance(s.settings, reply.lag);
+  s.lagging = [...s.lagging, { peer, lag, seq, sentAt: reply.seq >= seq ? NEVER : sentAt }];
+}
+
+/** Lets `peer` receive every heartbeat again, until it reports lag. */
+export function endPacing(s: DraftState, peer: PeerId): void {
+  s.lagging = s.lagging.filter((each) => each.peer !== peer);
 }
 
 /**
- * Returns the peers that miss the current round, and records that the other lagging peers get it. A
- * peer misses rounds while it owes a reply, for at most its lag, unless the lease depends on it.
+ * Returns the followers that miss the heartbeat which leaves now, and records that the other lagging
+ * followers receive it.
  */
-export function skipLaggingPeers(s: DraftState, now: number): readonly PeerId[] {
-  const skipped: PeerId[] = [];
-  s.lagging = s.lagging.map((each) => {
-    const { peer, lag, sentAt } = each;
-    const ack = s.acks[s.config.voters.indexOf(peer)];
-    const holdsLease = ack !== undefined && ack >= s.ackBase;
-    if (holdsLease || sentAt === undefined || now >= sentAt + lag) {
-      return { peer, lag, seq: s.seq, sentAt: now };
-    }
-    skipped.push(peer);
-    return each;
-  });
+export function paceHeartbeat(s: DraftState, now: number): readonly PeerId[] {
+  if (s.lagging.length === 0) return [];
+  const skipped = s.lagging.filter((each) => isSkipped(s, each, now)).map(({ peer }) => peer);
+  s.lagging = s.lagging.map((each) =>
+    skipped.includes(each.peer) ? each : { ...each, seq: s.seq, sentAt: now }
+  );
   return skipped;
+}
+
+/**
+ * A follower is skipped while it owes a reply. The wait ends after the follower's lag, because the
+ * heartbeat may be lost. For the same reason, a voter on which the lease depends is never skipped.
+ */
+function isSkipped(state: State, { peer, lag, sentAt }: LaggingPeer, now: number): boolean {
+  const ack = state.acks[state.config.voters.indexOf(peer)];
+  const holdsLease = ack !== undefined && ack >= state.ackBase;
+  return !holdsLease && now < sentAt + lag;
 }

@@ -135,8 +135,8 @@ export interface State {
    * heartbeat acknowledgements.
    */
   readonly graceUntil: number;
-  /** The end of the last lease that the tracker has held, or of the first that it waits for. */
-  readonly servedUntil: number;
+  /** When the tracker won, or when an acknowledgement last left it with a valid lease. */
+  readonly servedAt: number;
   /** When the tracker last repeated a heartbeat, because its timer was late. */
   readonly repeatedAt: number;
   /**
@@ -200,7 +200,7 @@ export function initialState(settings: Settings): State {
     acks: [],
     ackBase: NEVER,
     graceUntil: NEVER,
-    servedUntil: NEVER,
+    servedAt: NEVER,
     repeatedAt: NEVER,
     holders: [],
     change: undefined,

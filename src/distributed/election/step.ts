@@ -37,6 +37,7 @@ import {
   recordOwnStoredConfig,
 } from "./rules/membership.ts";
 import type { Protocol } from "./options.ts";
+import { endPacing } from "./pacing.ts";
 import { onPreVote, onPreVoteReply } from "./rules/prevote.ts";
 import { adoptEpoch } from "./rules/roles.ts";
 import { unsafeVotingStep } from "./unsafe_voting.ts";
@@ -85,6 +86,8 @@ function handle(draft: Draft, event: Event): void {
       return emit(draft, { kind: "persist_failed", write: event.write, why: event.why });
     case "peer_down":
       return onPeerDown(draft, event.peer);
+    case "peer_changed":
+      return endPacing(draft.s, event.peer);
     case "registry_epoch":
       return onRegistryEpoch(draft, event.epoch);
     case "learners":

@@ -13,8 +13,10 @@ export const FOREVER: number = Number.MAX_SAFE_INTEGER;
 /** Returns a random number that is at least 0 and less than 1. */
 export type Rnd = () => number;
 
-/** The maximum time that lag adds to a timeout, as a multiple of `timeoutMax`. */
-const MAX_LAG_FACTOR = 4;
+/** The maximum time that lasting lag adds to a timeout, as a multiple of `timeoutMax`. */
+const MAX_LAG_FACTOR = 16;
+/** The same maximum for a single stall, and for a tracker, which must not be that slow. */
+const MAX_STALL_FACTOR = 4;
 const BACKOFF_FACTOR = 1.5;
 const MAX_BACKOFF_FACTOR = 4;
 /** Above this size, the maximum backoff grows with the voter set, because rounds cost more. */
@@ -136,6 +138,11 @@ function jitter(timeoutMin: number, rnd: Rnd): number {
 /** Returns the milliseconds to add to a timeout if the event loop lags by `lag` milliseconds. */
 export function lagAllowance({ timeoutMax }: Settings, lag: number): number {
   return Math.min(Math.max(lag, 0), MAX_LAG_FACTOR * timeoutMax);
+}
+
+/** Like {@linkcode lagAllowance}, but with the lower limit for a single stall or a tracker. */
+export function stallAllowance({ timeoutMax }: Settings, lag: number): number {
+  return Math.min(Math.max(lag, 0), MAX_STALL_FACTOR * timeoutMax);
 }
 
 function uniform(from: number, to: number, rnd: Rnd): number {

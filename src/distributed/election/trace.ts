@@ -68,7 +68,7 @@ type VoterSet = {
 
 /**
  * The events of election steps. These events are sufficient to check the invariants. The host adds
- * the peer, its incarnation and the time. Heartbeats are not traced.
+ * the peer, its incarnation and the time. Regular heartbeats are not traced.
  */
 export interface ElectionSteps {
   /** A peer starts taking part in elections, with the epoch stored on its disk. */
@@ -186,6 +186,14 @@ export interface ElectionSteps {
    */
   "election.slept": InEpoch & {
     /** How far the wall clock moved ahead of the monotonic clock, in milliseconds. */
+    readonly ms: number;
+  };
+  /**
+   * The tracker's next heartbeat is waiting behind other messages, so the tracker repeats its last
+   * heartbeat to keep its role. The repetition does not extend its lease.
+   */
+  "election.backlog": InEpoch & {
+    /** The time since the last regular heartbeat, in milliseconds. */
     readonly ms: number;
   };
   /**

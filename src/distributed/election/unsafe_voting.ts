@@ -70,6 +70,7 @@ function handle(draft: Draft, event: Event): void {
       return emit(draft, { kind: "config_refused", change: event.change, why: "not_tracker" });
     case "force":
     case "busy":
+    case "peer_changed":
       return;
     case "learners":
       return setLearners(draft, event.peers);

@@ -1,17 +1,18 @@
-// Timing helpers for a voter: the election timer, event loop lag, lease tracking, detection of
+// Timing helpers for a voter: the election timer, lease tracking, detection of
 // system sleep, and a buffer for early pre-votes.
 
 import type { ActorContext, Clock } from "../../actors/mod.ts";
 import {
   type Effect,
   type Event,
+  type Heartbeat,
   isServing,
-  lagAllowance,
   leaseUntil,
   type PeerId,
   type Settings,
   type State,
 } from "../election/mod.ts";
+import { LagEstimate } from "./lag.ts";
 
 /**
  * While the event loop is lagging, the election timer fires at least this often to measure the lag
@@ -26,12 +27,15 @@ interface ElectionTimerEvents {
   due(generation: number): void;
 }
 
-/** The election's single timer. It also estimates event loop lag from how late it fires. */
+/** The election's single timer. It also estimates event loop lag from how late it is. */
 export class ElectionTimer {
   readonly #ctx: Pick<ActorContext, "after" | "clock">;
   readonly #events: ElectionTimerEvents;
+  readonly #lag = new LagEstimate();
   #timer: Disposable | undefined;
-  #lag = 0;
+  /** When the timer should fire, or `Infinity` if it is not set. */
+  #due = Infinity;
+  #reportedLag = 0;
   #longestDelay = 0;
 
   constructor(ctx: Pick<ActorContext, "after" | "clock">, events: ElectionTimerEvents) {
@@ -43,68 +47,55 @@ export class ElectionTimer {
   set({ at, generation }: Effect & { kind: "timer" }, { role, settings }: State): void {
     this.cancel();
     const now = this.#ctx.clock.now();
-    const due = this.#lag === 0 ? at : Math.min(at, now + LAG_RECHECK_INTERVAL_MS);
+    this.#due = this.#lag.ms === 0 ? at : Math.min(at, now + LAG_RECHECK_INTERVAL_MS);
     // On the tracker (leader), this timer sends heartbeats, so rounding the wait up to 1 ms is
     // harmless. On other peers, it starts an election and is not rounded up: a delay would give a
     // second peer time to start a competing election.
-    const wait = Math.max(role === "tracker" ? 1 : 0, due - now);
+    const wait = Math.max(role === "tracker" ? 1 : 0, this.#due - now);
     this.#timer = this.#ctx.after(wait, () => {
-      this.#measureLag(due, settings);
+      this.#measureDelay(this.#ctx.clock.now(), settings);
+      this.#due = Infinity;
+      this.#lag.decay(settings);
+      this.#reportLag();
       this.#events.due(generation);
     });
   }
 
   cancel(): void {
     this.#timer?.[Symbol.dispose]();
+    this.#due = Infinity;
   }
 
-  /** Returns the most milliseconds by which the timer has fired late since the previous call. */
+  /**
+   * Updates the lag before a heartbeat is handled. The timer may be far behind in the mailbox, and
+   * the tracker would add heartbeats to that mailbox until a reply reports the lag.
+   */
+  noteHeartbeat(heartbeat: Heartbeat, settings: Settings): void {
+    const now = this.#ctx.clock.now();
+    if (now > this.#due) this.#measureDelay(now, settings);
+    this.#lag.addHeartbeat(heartbeat, now, settings);
+    this.#reportLag();
+  }
+
+  /** Returns the most milliseconds by which the timer has been late since the previous call. */
   takeLongestDelay(): number {
     const delay = this.#longestDelay;
     this.#longestDelay = 0;
     return delay;
   }
 
-  /**
-   * Updates the estimate of event loop lag from a timer that was due at `at`. If the timer fired
-   * late, the leader's heartbeats may be waiting unread too, so their absence does not prove a
-   * failure.
-   */
-  #measureLag(at: number, settings: Settings): void {
-    const delay = this.#ctx.clock.now() - at;
+  #measureDelay(now: number, settings: Settings): void {
+    const delay = now - this.#due;
     this.#longestDelay = Math.max(this.#longestDelay, delay);
-    // Cap the measured delay. Otherwise, a machine that slept for a minute would be treated as slow
-    // for another minute.
-    const late = lagAllowance(settings, delay);
-    const lag = nextLag(this.#lag, late, settings.timeoutMin);
-    if (lag === this.#lag) return;
-    this.#lag = lag;
-    this.#events.lag(lag);
+    this.#lag.addDelay(delay, now, settings);
   }
-}
 
-/** How late a timer normally fires on an idle machine. Smaller delays never count as lag. */
-const NORMAL_TIMER_DELAY_MS = 2;
-/**
- * A timer counts as lagging if it is late by at least this fraction of the minimum election
- * timeout. A heartbeat that is less late still arrives before that timeout, even if the heartbeat
- * interval is as long as a third of the timeout.
- */
-const LAG_THRESHOLD_FRACTION = 0.25;
-
-/**
- * Returns the new estimate of event loop lag, in milliseconds. A punctual timer only halves the
- * estimate, because delays come in bursts. Lag below a small threshold counts as 0. Larger values
- * are rounded up to 1, 2, 4, ... times that threshold, so that the estimate rarely changes.
- *
- * @param previousLagMs the previous estimate
- * @param lateByMs how many milliseconds late the latest timer fired
- * @param timeoutMin the minimum election timeout, from which the threshold is derived
- */
-export function nextLag(previousLagMs: number, lateByMs: number, timeoutMin: number): number {
-  const threshold = Math.max(NORMAL_TIMER_DELAY_MS, LAG_THRESHOLD_FRACTION * timeoutMin);
-  const lag = Math.max(lateByMs, previousLagMs / 2);
-  return lag < threshold ? 0 : threshold * 2 ** Math.ceil(Math.log2(lag / threshold));
+  #reportLag(): void {
+    const { ms } = this.#lag;
+    if (ms === this.#reportedLag) return;
+    this.#reportedLag = ms;
+    this.#events.lag(ms);
+  }
 }
 
 /**

@@ -165,7 +165,10 @@ export const PEER_KINDS: readonly FaultGenerator[] = [
       verb: "slow",
       who: pickTarget(context),
       for: randomDurationMs(context),
-      with: { ms: 1 + context.random.below(20) },
+      // A few peers are so slow that the tracker must pace their heartbeats.
+      with: {
+        ms: 1 + context.random.below(context.random.next() < 0.75 ? 20 : context.timeoutMax),
+      },
     }),
   },
   {
@@ -299,6 +302,25 @@ export const DRILLS: readonly Drill[] = [
         faults.push({ id, when: { at: Math.floor(at) }, verb: "restart", who: bridge });
       }
       return faults;
+    },
+  },
+  {
+    // The tracker is slow, and can receive but not send. It repeats its heartbeat while it reads the
+    // requests for pre-votes. Its lease must end before the other peers elect a tracker.
+    name: "busy tracker",
+    faults: ({ random, timeoutMin, until }) => {
+      const at = FIRST_ELECTION_TIMEOUTS * timeoutMin + random.below(timeoutMin);
+      const span = { when: { at }, for: until - at };
+      const ms = Math.ceil(timeoutMin * (0.2 + 0.6 * random.next()));
+      return [
+        { id: "slow", ...span, verb: "slow", who: "tracker", with: { ms } },
+        {
+          id: "mute",
+          ...span,
+          verb: "partition",
+          with: { groups: [["rest"], ["tracker"]], oneWay: true },
+        },
+      ];
     },
   },
 ];

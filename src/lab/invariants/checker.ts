@@ -145,6 +145,7 @@ const MAX_EVIDENCE_EVENTS = 8_192;
 
 /** Frequent event kinds that are useless as evidence, and so are not buffered. */
 const UNBUFFERED_KINDS: ReadonlySet<ObservedEvent["kind"]> = new Set([
+  "backlog",
   "lag",
   "persist",
   "persisted",

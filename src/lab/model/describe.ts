@@ -27,6 +27,8 @@ function describeInput(event: Event, before: State): string {
       return "fails to write to disk";
     case "slept":
       return "wakes";
+    case "busy":
+      return "works through a backlog";
     case "campaign":
       return "is asked to start an election";
     case "registry_epoch":
@@ -53,7 +55,7 @@ function messageName(message: Message): string {
     case "PREVOTE_R":
       return `a pre-vote for epoch ${epoch}`;
     case "HB":
-      return `a heartbeat for epoch ${epoch}`;
+      return `a ${message.needsNoReply ? "repeated " : ""}heartbeat for epoch ${epoch}`;
     case "HB_R":
       return `a heartbeat reply for epoch ${epoch}`;
     case "CONFIG":
@@ -91,6 +93,8 @@ function describeTraceEvent(event: TraceEvent): string[] {
       return [`is TRACKER of epoch ${event.epoch} with votes from ${event.tally.join(", ")}`];
     case "stepdown":
       return [`steps down as ${event.role} (${event.why})`];
+    case "backlog":
+      return ["repeats its heartbeat"];
     case "adopt":
       return [`adopts epoch ${event.epoch}`];
     case "follow":

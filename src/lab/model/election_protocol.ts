@@ -67,7 +67,9 @@ const fixedRandom = (): number => 0.5;
  *   been a candidate in that epoch.
  * - RESIGN and a higher epoch from the registry can arrive once any peer has won that epoch.
  *   `peer_down` has the same effect as RESIGN.
- * - HB_R of the current epoch only renews the lease, which the two clock readings cover.
+ * - HB_R of the current epoch only renews the lease, which the two clock readings cover. If it
+ *   reports lag, the tracker skips heartbeats, which acts like their loss.
+ * - Any HB can also arrive as a repetition that needs no reply.
  *
  * A stopped or paused peer takes no steps. A crash loses the pending writes and restarts the peer.
  */
@@ -117,6 +119,7 @@ export class ElectionProtocol implements Protocol<Local> {
     const outcomes = this.#events(peer, local).flatMap((events) =>
       this.#runAtBothReadings(peer, local, events)
     );
+    if (local.state.role === "tracker") outcomes.push(...this.#repeatHeartbeat(peer, local));
     if (local.writing.length > 0) {
       outcomes.push(this.#completeWrite(peer, local));
       if (this.#model.faults.diskFault > 0) outcomes.push(this.#failWrite(peer, local));
@@ -144,6 +147,9 @@ export class ElectionProtocol implements Protocol<Local> {
     const events: Event[] = (to >>> peer & 1) === 1
       ? [{ kind: "message", from: sender, message }]
       : [];
+    if (events.length > 0 && message.kind === "HB") {
+      events.push({ kind: "message", from: sender, message: { ...message, needsNoReply: true } });
+    }
     if (peer !== from) events.push(...impliedEvents(sender, message));
     this.#eventCache[peer]!.set(sent, events);
     return events;
@@ -196,6 +202,16 @@ export class ElectionProtocol implements Protocol<Local> {
       })));
     }
     return events;
+  }
+
+  /**
+   * Lets a tracker work through a backlog. That needs a time between the two clock readings, at
+   * which its heartbeat is overdue, but it may still catch up.
+   */
+  #repeatHeartbeat(peer: number, local: Local): Outcome<Local>[] {
+    const now = CLOCK_READINGS.early + local.state.settings.timeoutMin;
+    const outcome = this.#step(peer, local, { kind: "busy" }, now);
+    return outcome === undefined ? [] : [outcome];
   }
 
   #others(peer: number): PeerId[] {

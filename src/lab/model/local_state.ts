@@ -65,8 +65,8 @@ export const CLOCK_READINGS: Readonly<Record<"early" | "late", number>> = {
  * {@linkcode CLOCK_READINGS}). A step may compare the time with a promise not to vote, a lease, a
  * grace period or a deadline. If a role uses only one of these, the two times cover both results.
  * If a role uses several, each mixed case acts like one of the two times. For example, a tracker
- * within its grace period but without a lease stays tracker, as at `early`, and accepts higher
- * epochs, as at `late`. Random delays only affect timestamps.
+ * without a lease that is within its grace period, or is excused by its lag, stays tracker, as at
+ * `early`, and accepts higher epochs, as at `late`. Random delays only affect timestamps.
  */
 export function normalizeLocal({ state, disk, writing, writesStalled }: Local): Local {
   const leads = state.role === "tracker";
@@ -106,8 +106,8 @@ export function normalizeLocal({ state, disk, writing, writesStalled }: Local): 
       newcomerAck: CLOCK_READINGS.early,
       missing: [],
       graceUntil: leads ? CLOCK_READINGS.early + 1 : NEVER,
-      servedUntil: NEVER,
-      repeatedAt: NEVER,
+      servedAt: leads ? CLOCK_READINGS.early : NEVER,
+      repeatedAt: leads ? CLOCK_READINGS.early : NEVER,
       durable: rank(durable),
       writes: rank(writes),
       failed: rank(failed),
@@ -124,9 +124,13 @@ export function normalizeLocal({ state, disk, writing, writesStalled }: Local): 
   };
 }
 
-/** Normalizes the incarnation and sequence number of a message. */
+/**
+ * Normalizes the incarnation and sequence number of a message. A repeated heartbeat becomes a
+ * regular one, which the model can deliver in both forms.
+ */
 export function normalizeMessage(message: Message): Message {
   const common = { ...message, incarnation: 1 };
+  if (common.kind === "HB") delete common.needsNoReply;
   return "seq" in common ? { ...common, seq: 1 } : common;
 }
 

@@ -257,6 +257,18 @@ const leaseOutlastsSleep: Mutant = {
   model: { sleeps: 1 },
 };
 
+/** Breaks row 35 of the table in docs/election.md: the followers may not receive the repetition. */
+const repeatExtendsLease: Mutant = {
+  name: "repeat-extends-lease",
+  says: "a busy tracker extends its lease when it repeats a heartbeat, without waiting for replies",
+  mutate: mutateStateAfter((before, after) =>
+    after.repeatedAt > before.repeatedAt
+      ? { ...after, ackBase: Math.max(after.ackBase, after.repeatedAt) }
+      : after
+  ),
+  model: { leases: true },
+};
+
 const endlessLease: Mutant = {
   name: "endless-lease",
   says: "a tracker's lease never expires, so the tracker serves until it learns of a later epoch",
@@ -307,6 +319,7 @@ export const MUTANTS: readonly Mutant[] = [
   servantOfTwo,
   noPatience,
   repairKeepsGeneration,
+  repeatExtendsLease,
 ];
 
 /** @throws InvalidOptionError if the name is unknown. The message lists the valid names. */

@@ -17,6 +17,7 @@ const LIVELY = [
   "learner",
   "persist_failed",
   "forget",
+  "backlog",
 ];
 
 describe("the election-only simulator", () => {

@@ -93,7 +93,7 @@ test("event loop lag extends a follower's timeout up to a limit, until the lag e
   assert.equal(peer.state.deadline, deadline + 100);
   assert.deepEqual(traced(peer, "lag"), [{ kind: "lag", ms: 100, deadline: deadline + 100 }]);
   feed(peer, { kind: "lag", ms: 1e9 });
-  assert.equal(peer.state.deadline, deadline + 4 * 300);
+  assert.equal(peer.state.deadline, deadline + 16 * 300);
   feed(peer, { kind: "lag", ms: 0 });
   assert.equal(peer.state.deadline, deadline);
 });

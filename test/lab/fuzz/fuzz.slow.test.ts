@@ -8,6 +8,7 @@ const RUNS = budget(6, 500);
 const DRILL_BY_MUTANT = {
   "no-check-quorum": "deaf tracker",
   "no-boot-stickiness": "forgetful bridge",
+  "repeat-extends-lease": "busy tracker",
 };
 
 test("fuzz() finds no failure in peers without a mutant", async () => {

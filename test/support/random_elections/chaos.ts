@@ -168,6 +168,9 @@ function newestConfig(voters: readonly Voter[]): Config {
   );
 }
 
+/** The time that a peer needs for each message of a backlog. */
+const BACKLOG_MESSAGE_MS = 30;
+
 function injectFault(world: ElectionWorld, fault: SwarmFault, downDetector: boolean): void {
   if (world.now >= CHAOS_MS) return;
   world.checkStaleTrackers();
@@ -217,6 +220,10 @@ function injectFault(world: ElectionWorld, fault: SwarmFault, downDetector: bool
     case "pause":
       if (strength < 0.5) voter.pause();
       else voter.sleep();
+      // Half of the pauses are a backlog, during which a tracker repeats its heartbeat.
+      for (let at = 0; strength < 0.25 && at < ms; at += BACKLOG_MESSAGE_MS) {
+        world.at(world.now + at, () => voter.work());
+      }
       return later(() => voter.resume());
     case "split": {
       const side = (peer: number): boolean => (Math.floor(strength * 1024) >>> peer & 1) === 1;

@@ -217,6 +217,11 @@ export class Voter {
     });
   }
 
+  /** Lets a paused peer handle other work, while its election events stay queued behind that work. */
+  work(): void {
+    if (this.#inbox !== undefined && this.#asleepSince === undefined) this.#apply({ kind: "busy" });
+  }
+
   /** Ends a pause or a sleep, and processes the events that were queued meanwhile. */
   resume(): void {
     const inbox = this.#inbox ?? [];
@@ -252,10 +257,11 @@ export class Voter {
    */
   feed(event: Event): void {
     if (!this.up) return;
-    if (this.#inbox !== undefined) {
-      this.#inbox.push(event);
-      return;
-    }
+    if (this.#inbox === undefined) this.#apply(event);
+    else this.#inbox.push(event);
+  }
+
+  #apply(event: Event): void {
     const before = this.state;
     const { state, effects } = this.#step(before, event, this.time, this.#rnd);
     this.state = state;

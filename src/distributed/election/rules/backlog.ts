@@ -1,11 +1,12 @@
-// Keeps a tracker in its role while it works through a backlog, because a successor would inherit
-// the same load, and the announcements of all peers too. These rules never extend the lease.
+// Keeps a tracker in its role while it works through a backlog (see rows 35, 36 in
+// docs/election.md). A successor would inherit the same load, and the announcements of all peers
+// too. These rules never extend the lease.
 
-import { broadcastToAll, type Draft } from "../draft.ts";
-import { leaseUntil } from "../lease.ts";
+import { type Draft, emit, sendHeartbeat } from "../draft.ts";
+import { isServing, leaseUntil } from "../lease.ts";
 import { heartbeat } from "../messages.ts";
 import type { State } from "../state.ts";
-import { lagAllowance, NEVER } from "../timers.ts";
+import { NEVER, stallAllowance } from "../timers.ts";
 
 /**
  * A backlog may keep a tracker without a lease for this many minimum election timeouts. A tracker
@@ -13,8 +14,9 @@ import { lagAllowance, NEVER } from "../timers.ts";
  */
 const MAX_TIMEOUTS_WITHOUT_LEASE = 8;
 
-function mayCatchUp({ servedUntil, settings }: State, now: number): boolean {
-  return now < servedUntil + MAX_TIMEOUTS_WITHOUT_LEASE * settings.timeoutMin;
+function mayCatchUp(state: State, now: number): boolean {
+  const limit = MAX_TIMEOUTS_WITHOUT_LEASE * state.settings.timeoutMin;
+  return isServing(state, now) || now < state.servedAt + limit;
 }
 
 /**
@@ -22,16 +24,23 @@ function mayCatchUp({ servedUntil, settings }: State, now: number): boolean {
  * waiting unread, or the heartbeats have left late.
  */
 export function isExcusedByLag(state: State, now: number): boolean {
-  const heardUntil = Math.max(leaseUntil(state), state.servedUntil);
-  return now < heardUntil + lagAllowance(state.settings, state.lag) && mayCatchUp(state, now);
+  const excusedUntil = leaseUntil(state) + stallAllowance(state.settings, state.lag);
+  return now < excusedUntil && mayCatchUp(state, now);
 }
 
-/** Returns whether the heartbeat timer is so late that the followers will soon give up. */
+/** Returns when the tracker's timer last started a heartbeat round. */
+export function lastRoundAt({ sent }: State): number {
+  return sent.at(-1) ?? NEVER;
+}
+
+/**
+ * Returns whether the peer is a tracker that must repeat its heartbeat. That is the case halfway
+ * between the time when the next heartbeat is due and the time when the followers give up.
+ */
 export function isHeartbeatOverdue(state: State, now: number): boolean {
-  const { role, sent, repeatedAt, settings } = state;
-  const sentAt = Math.max(sent.at(-1) ?? NEVER, repeatedAt);
-  return role === "tracker" && now >= sentAt + (settings.heartbeat + settings.timeoutMin) / 2 &&
-    mayCatchUp(state, now);
+  const { role, repeatedAt, settings: { heartbeat, timeoutMin } } = state;
+  const silence = now - Math.max(lastRoundAt(state), repeatedAt);
+  return role === "tracker" && silence >= (heartbeat + timeoutMin) / 2 && mayCatchUp(state, now);
 }
 
 /**
@@ -42,5 +51,6 @@ export function onBusy(draft: Draft): void {
   const { s, now } = draft;
   if (!isHeartbeatOverdue(s, now)) return;
   s.repeatedAt = now;
-  broadcastToAll(draft, { ...heartbeat(s), needsNoReply: true });
+  emit(draft, { kind: "backlog", epoch: s.epoch, ms: now - lastRoundAt(s) });
+  sendHeartbeat(draft, { ...heartbeat(s), needsNoReply: true });
 }

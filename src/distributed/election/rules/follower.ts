@@ -14,6 +14,7 @@ import {
   isLargeVoterSet,
   lagAllowance,
   roundDelay,
+  stallAllowance,
 } from "../timers.ts";
 import {
   armTimerBy,
@@ -202,7 +203,7 @@ export function onLag(draft: Draft, ms: number): void {
     setDeadline(draft, Math.max(now, s.deadline + change));
     armTimerBy(draft, Math.max(now, suspectsTrackerAt(s)));
   } else if (s.role === "tracker") {
-    s.graceUntil = Math.max(s.graceUntil, now + lagAllowance(s.settings, ms));
+    s.graceUntil = Math.max(s.graceUntil, now + stallAllowance(s.settings, ms));
   }
   emit(draft, { kind: "lag", ms, deadline: s.deadline });
 }

@@ -14,7 +14,7 @@ import { resignation } from "../messages.ts";
 import { recordLag } from "../pacing.ts";
 import { adoptEpoch, stepDown } from "./roles.ts";
 import type { State } from "../state.ts";
-import { lagAllowance, NEVER } from "../timers.ts";
+import { NEVER, stallAllowance } from "../timers.ts";
 import { broadcastToAll, type Draft, emit, persist, sendHeartbeatRound } from "../draft.ts";
 import type { HeartbeatReply } from "../wire.ts";
 
@@ -36,8 +36,8 @@ export function becomeTracker(draft: Draft): void {
   s.trackerUri = s.settings.uri;
   s.seq = 0;
   Object.assign(s, noAcks(s.settings, s.config));
-  s.graceUntil = now + s.settings.lease + lagAllowance(s.settings, s.lag);
-  s.servedUntil = now + s.settings.lease;
+  s.graceUntil = now + s.settings.lease + stallAllowance(s.settings, s.lag);
+  s.servedAt = now;
   s.holders = [];
   sendHeartbeatRound(draft);
   // With a quorum of 1, the tracker has its lease immediately.
@@ -55,7 +55,7 @@ function mayRemainTracker(state: State, now: number): boolean {
   return isServing(state, now) || now < state.graceUntil;
 }
 
-/** Steps down once the lease and the grace period expire (rows 23, 24 in docs/election.md). */
+/** Sends the next heartbeat, or steps down (see rows 23, 24, 36 in docs/election.md). */
 export function onHeartbeatTick(draft: Draft): void {
   const { s, now } = draft;
   if (mayRemainTracker(s, now) || isExcusedByLag(s, now)) {
@@ -85,8 +85,9 @@ export function onHeartbeatReply(draft: Draft, from: PeerId, message: HeartbeatR
   recordLag(s, from, message, now);
   recordStoredConfig(draft, from, { epoch: message.configEpoch, version: message.configVersion });
   recordAckForChange(draft, from, sentAt(s, message.seq));
-  if (!served && isServing(s, now)) emitLeaseGained(draft);
-  if (isServing(s, now)) s.servedUntil = leaseUntil(s);
+  if (!isServing(s, now)) return;
+  s.servedAt = now;
+  if (!served) emitLeaseGained(draft);
 }
 
 function emitLeaseGained(draft: Draft): void {
@@ -106,7 +107,7 @@ export function onSlept(draft: Draft, ms: number): void {
   emit(draft, { kind: "slept", epoch: s.epoch, ms });
   Object.assign(s, noAcks(s.settings, s.config));
   s.newcomerAck = NEVER;
-  s.graceUntil = now + s.settings.lease + lagAllowance(s.settings, s.lag);
+  s.graceUntil = now + s.settings.lease + stallAllowance(s.settings, s.lag);
   sendHeartbeatRound(draft);
 }
 

@@ -86,7 +86,9 @@ export function normalizeLeaseState(state: State, all: readonly string[]): State
       : NEVER,
     missing: [],
     graceUntil: isTracker && state.graceUntil > NOW ? NOW + settings.lease : NEVER,
-    servedUntil: NEVER,
+    // A tracker may work through a backlog forever, and repeat a heartbeat at any time. That allows
+    // more runs than are possible. See `withLateTimer`.
+    servedAt: isTracker ? NOW : NEVER,
     repeatedAt: NEVER,
     holders: isTracker ? state.holders.toSorted() : [],
     learners: all.filter((peer) => peer !== settings.peerId && !config.voters.includes(peer)),
@@ -96,6 +98,23 @@ export function normalizeLeaseState(state: State, all: readonly string[]): State
 /** Returns the acknowledgement time `at` if it still supports a lease, and `NEVER` otherwise. */
 function unexpiredAck({ settings }: State, at: number): number {
   return at === FOREVER || at + settings.lease > NOW ? at : NEVER;
+}
+
+/**
+ * Returns the state of a tracker whose timer has waited behind a backlog since the previous tick.
+ * The tracker lags, it has sent only the old heartbeat round, and a lease that it has lost began
+ * with that round. Normalization removes these differences again.
+ */
+export function withLateTimer(state: State): State {
+  const lag = state.settings.timeoutMin;
+  const sentAt = NOW - lag;
+  return {
+    ...state,
+    lag,
+    seq: CURRENT_HEARTBEAT_SEQ - 1,
+    sent: [sentAt],
+    ackBase: Math.max(state.ackBase, sentAt),
+  };
 }
 
 /** After one tick without events, leases expire and followers forget the tracker. */

@@ -4,13 +4,14 @@ import {
   compareConfig,
   compareGenerations,
   type Event,
+  type Heartbeat,
   type Message,
   type PeerId,
   type State,
   type StepFunction,
   type VoterSetChange,
 } from "../../../distributed/election/mod.ts";
-import { CURRENT_HEARTBEAT_SEQ, fixedRandom, NOW } from "./clock.ts";
+import { CURRENT_HEARTBEAT_SEQ, fixedRandom, NOW, withLateTimer } from "./clock.ts";
 
 /** The steps that a peer can take, and the messages that other peers can receive from it. */
 export interface EnabledSteps {
@@ -29,7 +30,7 @@ export interface EnabledSteps {
   readonly repairs: readonly Cause[];
   /** Deliveries of the messages in flight to the peer. */
   readonly inbox: readonly Cause[];
-  /** What other peers can receive now: the heartbeat, vote request, voter set and epoch. */
+  /** What other peers can receive now: the heartbeats, vote request, voter set and epoch. */
   readonly messages: readonly Cause[];
   readonly resignation: Cause;
 }
@@ -40,16 +41,31 @@ export interface EnabledSteps {
  */
 export const GENERATIONS: readonly string[] = ["1", "2"];
 
+/** The step function to check, and the bounds that determine which steps are enabled. */
+export interface StepBounds {
+  readonly step: StepFunction;
+  /** The maximum number of voter set changes. */
+  readonly changes: number;
+  /** The maximum number of times that an operator forces a voter set. */
+  readonly repairs: number;
+}
+
 /** Computes the {@linkcode EnabledSteps} of a peer. */
 export class StepEnumerator {
   readonly #step: StepFunction;
   readonly #names: readonly PeerId[];
   readonly #causes: CauseTable;
   readonly #generations: readonly string[];
+  /** Whether a tracker without a lease may continue because it lags. See `LeasedPeers`. */
+  readonly #excusesLag: boolean;
 
-  /** @param repairs the maximum number of times per run that an operator forces a voter set */
-  constructor(step: StepFunction, names: readonly PeerId[], causes: CauseTable, repairs: number) {
+  constructor(
+    { step, changes, repairs }: StepBounds,
+    names: readonly PeerId[],
+    causes: CauseTable,
+  ) {
     this.#generations = GENERATIONS.slice(0, repairs);
+    this.#excusesLag = changes === 0 && repairs === 0;
     this.#step = step;
     this.#names = names;
     this.#causes = causes;
@@ -59,13 +75,13 @@ export class StepEnumerator {
   of(state: State, inbox: readonly InFlightMessage[]): EnabledSteps {
     const { epoch, tracker, settings: { peerId: peer }, role } = state;
     const leads = role === "tracker";
-    const heartbeat = leads ? this.#nextHeartbeat(state) : undefined;
     const own: Cause[] = [];
-    if (leads) own.push(this.#causes.of({ kind: "resign" }));
-    if (leads && heartbeat === undefined) own.push(this.#causes.of(TIMER));
+    if (leads) own.push(this.#causes.of({ kind: "resign" }), this.#causes.of(BUSY));
+    const stepsDown = leads && this.#heartbeatAfter(state, TIMER) === undefined;
+    if (stepsDown) own.push(this.#causes.of(TIMER));
     if (role === "follower" || role === "candidate") own.push(this.#campaign(state));
     const messages = [
-      ...(heartbeat === undefined ? [] : [heartbeat]),
+      ...(leads ? this.#heartbeatsOf(state) : []),
       ...(role === "candidate" ? [{ ...messageHeader(state), kind: "VOTE" } as const] : []),
       ...(state.config.epoch > 0 ? [configMessageOf(state)] : []),
       ...(epoch > 0 ? [refusalOf(state)] : []),
@@ -97,13 +113,24 @@ export class StepEnumerator {
     };
   }
 
-  /** Returns the heartbeat of the tracker's next timer, or undefined if the tracker steps down. */
-  #nextHeartbeat(state: State): Message | undefined {
-    const { effects } = this.#step(state, TIMER, NOW, fixedRandom);
+  /**
+   * Returns the heartbeats that a tracker can send: the next round, for which its lag may have to
+   * excuse the lack of a lease, and the repetition of the old round.
+   */
+  #heartbeatsOf(state: State): Message[] {
+    const late = withLateTimer(state);
+    const next = this.#heartbeatAfter(state, TIMER) ??
+      (this.#excusesLag ? this.#heartbeatAfter(late, TIMER) : undefined);
+    if (next === undefined) return [];
+    const repeated = this.#heartbeatAfter(late, BUSY);
+    return [{ ...next, seq: CURRENT_HEARTBEAT_SEQ }, ...(repeated === undefined ? [] : [repeated])];
+  }
+
+  /** Returns the heartbeat that `event` makes a tracker send, if any. */
+  #heartbeatAfter(state: State, event: Event): Heartbeat | undefined {
+    const { effects } = this.#step(state, event, NOW, fixedRandom);
     for (const effect of effects) {
-      if (effect.kind === "send" && effect.message.kind === "HB") {
-        return { ...effect.message, seq: CURRENT_HEARTBEAT_SEQ };
-      }
+      if (effect.kind === "send" && effect.message.kind === "HB") return effect.message;
     }
     return undefined;
   }
@@ -138,6 +165,7 @@ export class StepEnumerator {
 }
 
 const TIMER: Event = { kind: "timer", generation: 0 };
+const BUSY: Event = { kind: "busy" };
 
 export function uriOf(peer: PeerId): string {
   return `peer://${peer}`;

@@ -29,6 +29,7 @@ import {
   type InFlightMessage,
   isKept,
   normalizeInbox,
+  type StepBounds,
   StepEnumerator,
   toInFlight,
   uriOf,
@@ -40,6 +41,7 @@ import {
   normalizeLeaseState,
   NOW,
   TIMERS,
+  withLateTimer,
 } from "./clock.ts";
 
 const SLEPT: Event = { kind: "slept", ms: TIMERS.timeoutMin };
@@ -76,14 +78,11 @@ interface Outcome {
 }
 
 /** The step function to check, and the bounds of the search. */
-interface LeaseModel {
-  readonly step: StepFunction;
+interface LeaseModel extends StepBounds {
   /** The initial number of voters. */
   readonly peers: number;
   /** The number of initial non-voters: new peers, or peers with a new ID after a disk loss. */
   readonly newcomers: number;
-  /** The maximum number of times that an operator forces a voter set. */
-  readonly repairs: number;
   readonly election: Partial<ElectionOptions>;
 }
 
@@ -97,6 +96,10 @@ interface LeaseModel {
  * - A heartbeat, a vote request or an epoch notice can be received only while it reflects the
  *   sender's state. A later delivery could only disable steps. Replies and new voter sets stay in
  *   flight forever, and arrive in any order, repeatedly or never.
+ * - A lagging tracker may send heartbeats without a lease for any time, unless the voter set can
+ *   change. That would multiply the states of the largest searches. There, each sleep leaves a
+ *   tracker in the same situation for one tick.
+ * - Followers report no lag. The tracker would only skip heartbeats, which acts like their loss.
  * - A stopped or paused peer takes no steps. The clock of a sleeping peer also stops.
  * - An operator may repair the voter set at any peer that has a record and at any time, even while
  *   the old voters have a quorum. The peer then becomes the only voter of a new generation.
@@ -129,7 +132,7 @@ export class LeasedPeers {
       resolveOptions({ ...model.election, peerId, uri: uriOf(peerId), electorate, timers: TIMERS })
         .settings
     );
-    this.#offers = new StepEnumerator(model.step, this.names, this.#causes, model.repairs);
+    this.#offers = new StepEnumerator(model, this.names, this.#causes);
     this.#runner = new EventRunner(model.step, this.names);
     this.#wiped = this.names.map((_, peer) => this.#boot(peer, { kind: "missing" }, []));
   }
@@ -359,6 +362,7 @@ class EventRunner {
    * @param leaving if the event is a completed disk write, the messages that were waiting for it
    */
   #feed(result: EventRunResult, event: Event, leaving: readonly Outgoing[]): void {
+    if (event.kind === "busy") result.state = withLateTimer(result.state);
     const before = { state: result.state, disk: result.disk, writing: [], writesStalled: false };
     const { state, effects } = this.#step(result.state, event, NOW, fixedRandom);
     result.state = state;

@@ -221,7 +221,11 @@ export class LeaseCheck implements Check {
     const outcome = this.#peers.outcome(local, cause);
     const { sent: messages, epoch, wins, tags } = outcome;
     if (epoch > this.#bounds.epochs) return;
-    if (outcome.local === local && messages.length === 0 && outcome.broken === undefined) return;
+    if (outcome.local === local && messages.length === 0 && outcome.broken === undefined) {
+      // A repeated heartbeat changes no state, but belongs in the coverage report.
+      if (tags[0] === "backlog") this.seen.add("backlog");
+      return;
+    }
     const then = this.#successor;
     then.set(this.#current);
     then[peer] = outcome.local;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nextLag } from "../../../src/distributed/voter/timers.ts";
+import { nextLag } from "../../../src/distributed/voter/lag.ts";
 
 test("nextLag() counts a delay of a quarter of timeoutMin as lag, and halves the lag with each punctual timer", () => {
   assert.equal(nextLag(0, 37, 150), 0);
