@@ -311,7 +311,7 @@ export const DRILLS: readonly Drill[] = [
     faults: ({ random, timeoutMin, until }) => {
       const at = FIRST_ELECTION_TIMEOUTS * timeoutMin + random.below(timeoutMin);
       const span = { when: { at }, for: until - at };
-      const ms = Math.ceil(timeoutMin * (0.2 + 0.6 * random.next()));
+      const ms = Math.ceil(timeoutMin * (0.7 + 0.6 * random.next()));
       return [
         { id: "slow", ...span, verb: "slow", who: "tracker", with: { ms } },
         {
