@@ -61,6 +61,7 @@ export const RUNTIME_TESTS = [
   "/docs/programs.",
   "/docs/deno_project.",
   "/testing/deno_workspace.",
+  "/sweep/aliases.int.",
   // Determinism
   "/determinism.",
   "/chaos.slow.",

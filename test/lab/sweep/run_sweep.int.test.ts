@@ -129,8 +129,7 @@ test("loading an edited actor module stops the sweep, which resumes once it is u
 test("a live sweep stops when its new threads load an edited policy", async () => {
   await using dir = await createProject({
     "s.yaml": "scenario: s\ncluster: { peers: 1, policy: ./rules.mjs }\nuntil: 10ms\n",
-    "rules.mjs": `import "./imported.mjs";
-      import { appendFileSync } from "node:fs";
+    "rules.mjs": `import { appendFileSync } from "node:fs";
       import { isMainThread } from "node:worker_threads";
       if (!isMainThread) appendFileSync(new URL(import.meta.url), "// edited");
       export default () => ({});`,
