@@ -12,9 +12,9 @@ export {
   type ScenarioOptions,
 } from "./scenario.ts";
 export { Controls, type FaultHandle } from "./controls.ts";
-export type { PartitionControls, ShapeOptions } from "./controls.ts";
+export type { PartitionControls, ShapeOptions } from "./partitions.ts";
 export type { Duration, Happened, Within } from "./waits.ts";
 export { DemandError, NeverHappenedError } from "./waits.ts";
 export { NoScenarioError } from "./scenario.ts";
-export { Expectation } from "./controls.ts";
+export { Expectation } from "./expectation.ts";
 export { isCode, type LoadedScenario, loadScenario, loadsTypeScript } from "./load_scenario.ts";

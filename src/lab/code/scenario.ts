@@ -92,7 +92,7 @@ async function runBody(
 ): Promise<CodeRun> {
   checkRunOptions(options);
   const began = performance.now();
-  const recovery = readDuration(quiet);
+  const recovery = readDuration(quiet, "quiet");
   await using controls = new Controls(options);
   const { verdict: story, message, error } = await runProgram(controls, body);
   const { experiment, plan } = controls;

@@ -1,6 +1,7 @@
 // Lets a scenario program wait for an event, for agreement on a tracker, or for a failover.
 
-import { TroupeError } from "../../actors/mod.ts";
+import { InvalidOptionError, TroupeError } from "../../actors/mod.ts";
+import { checkSpelling } from "../../actors/validate.ts";
 import type { Agreement, ClusterEventMap } from "../../p2p/cluster/mod.ts";
 import type { Failover } from "../results/run_result.ts";
 import { matchesFields, waitForEvent } from "../../p2p/cluster/events/wait_for_event.ts";
@@ -57,12 +58,11 @@ export class Waits {
   /** @throws NeverHappenedError if no event of `kind` matches `where` in time */
   event(
     kind: string,
-    { within = DEFAULT_WAIT_TIMEOUT_MS, where = {} }: Within & {
-      readonly where?: Readonly<Record<string, unknown>>;
-    } = {},
+    options: Within & { readonly where?: Readonly<Record<string, unknown>> } = {},
   ): Promise<Happened> {
     const experiment = this.#experiment;
-    const ms = readDuration(within);
+    const ms = readTimeout(options, "where");
+    const { where = {} } = options;
     return waitForEvent<Happened>({
       subscribe: (listener) =>
         experiment.recorder.subscribe(({ kind, data }) =>
@@ -77,9 +77,10 @@ export class Waits {
 
   /** @throws NeverHappenedError if the running peers do not agree on one tracker in time */
   async agreed(
-    { within = DEFAULT_WAIT_TIMEOUT_MS, above }: Within & { readonly above?: number } = {},
+    options: Within & { readonly above?: number } = {},
   ): Promise<Agreement> {
-    const timeout = readDuration(within);
+    const timeout = readTimeout(options, "above");
+    const { above } = options;
     try {
       return await this.#experiment.subject.cluster.tracker({
         timeout,
@@ -101,9 +102,9 @@ export class Waits {
    *
    * @throws NeverHappenedError on timeout
    */
-  async failover({ within = DEFAULT_WAIT_TIMEOUT_MS }: Within = {}): Promise<Failover> {
+  async failover(options: Within = {}): Promise<Failover> {
     const { recorder, faults, subject: { plan } } = this.#experiment;
-    const ms = readDuration(within);
+    const ms = readTimeout(options);
     const end = this.#experiment.now() + ms;
     const { at: lastFaultTime = 0, peers: affected = [] } = faults.fired.at(-1) ?? {};
     for (let previousLength = 0;;) {
@@ -123,6 +124,15 @@ export class Waits {
       await this.#experiment.until(now + FAILOVER_POLL_INTERVAL_MS);
     }
   }
+}
+
+/** Returns `within` in milliseconds. Warns about any option besides `within` and `otherOptions`. */
+function readTimeout(options: Within, ...otherOptions: readonly string[]): number {
+  if (typeof options !== "object") {
+    throw new InvalidOptionError("options", options, 'an object, such as { within: "2s" }');
+  }
+  checkSpelling(options, ["within", ...otherOptions]);
+  return readDuration(options.within ?? DEFAULT_WAIT_TIMEOUT_MS, "within");
 }
 
 /**

@@ -8,11 +8,21 @@ import {
   describeUnknownStat,
   findAbsentPeers,
   lookUpStat,
+  type Unit,
 } from "../statistics/mod.ts";
+import { SYSTEM_MEASUREMENTS } from "../system/measurements.ts";
 import { findUnknownCheck } from "./check_system.ts";
 import { type DataPath, formatPath, type Mistake } from "./problem.ts";
 import type { ScenarioFile } from "./scenario_file.ts";
-import { readThreshold, toSchedule } from "./to_schedule.ts";
+import { findWrittenUnit, readThreshold } from "./thresholds.ts";
+import { toSchedule } from "./to_schedule.ts";
+
+const UNIT_WORDS: Readonly<Record<Unit, { readonly noun: string; readonly example: string }>> = {
+  ms: { noun: "a time in milliseconds", example: "500ms" },
+  bytes: { noun: "a size in bytes", example: "1MiB" },
+  count: { noun: "a count", example: "3" },
+  part: { noun: "a fraction", example: "10%" },
+};
 
 /** Finds unknown check names in the `expect` and `fails` keys of a cluster scenario. */
 export function validateChecks(file: ScenarioFile): Mistake[] {
@@ -83,10 +93,11 @@ export function validateStatistics(file: ScenarioFile): Mistake[] {
         `expect.stats.${stat} is "${threshold}", but a fraction cannot exceed 1. Write a ` +
         "percentage as 10%.";
       faults.push({ path, message });
-    } else if (threshold.includes("%") && isStatistic(stat) && !isFraction(stat)) {
+    } else if (hasWrongUnit(stat, threshold, file)) {
+      const { noun, example } = UNIT_WORDS[lookUpStat(stat)!.unit];
       const message =
-        `expect.stats.${stat} is "${threshold}", which means ${read.limit}. Percentages are ` +
-        'meant only for "split".';
+        `expect.stats.${stat} is "${threshold}", which means ${read.limit}, but the statistic is ` +
+        `${noun}. Write a limit such as ${example}.`;
       faults.push({ path, message, harmless: true });
     } else if (stat === "split" && read.limit > 0 && read.limit < 1) {
       const message =
@@ -121,6 +132,13 @@ function findNameProblem(stat: string, file: ScenarioFile): string | undefined {
   if (!isStatistic(stat)) return describeUnknownStat(stat);
   const { work, faults } = toSchedule(file);
   return describeUnknownGroup(stat, [...work, ...faults]);
+}
+
+/** A system can record its own samples under the other names of a cluster, in any unit. */
+function hasWrongUnit(name: string, threshold: string, { system }: ScenarioFile): boolean {
+  if (system !== undefined && !SYSTEM_MEASUREMENTS.includes(name.split(".")[0]!)) return false;
+  const [stat, written] = [lookUpStat(name), findWrittenUnit(threshold)];
+  return stat !== undefined && written !== undefined && written !== stat.unit;
 }
 
 function isStatistic(name: string): boolean {

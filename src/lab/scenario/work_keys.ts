@@ -48,6 +48,11 @@ export interface WorkDetails {
   readonly downloads?: number;
 }
 
+/** Returns the name of an action in scenario files, such as `add-file` for `addFile`. */
+export function wordOfWork(work: string): string {
+  return work.replace(/^(add|remove)File$/, "$1-file");
+}
+
 /** Returns the target of an action without `who`. A count or arrivals imply several peers. */
 export function defaultTargetOf({ count, arrivals }: WorkDetails): "one" | "all" {
   return count === undefined && arrivals === undefined ? "one" : "all";

@@ -13,7 +13,12 @@ import { UserSamples } from "../run/user_samples.ts";
 import { DeadLetters } from "./dead_letters.ts";
 
 /** The names that a system run measures, which the user's own samples cannot have. */
-const SYSTEM_MEASUREMENTS = ["failover", "unavailable", "spurious", "messages"];
+export const SYSTEM_MEASUREMENTS: readonly string[] = [
+  "failover",
+  "unavailable",
+  "spurious",
+  "messages",
+];
 
 /** Collects the measurements of one run of a user's system. */
 export class SystemMeasurements {

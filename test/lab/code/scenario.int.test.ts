@@ -149,23 +149,17 @@ test("a scenario program's unknown fault, parameter or action names are reported
     assert.equal(result.verdict, "inconclusive", verb);
     return result.checks[0]!.message;
   };
-  assert.match(await messageOf("add-voter"), /^fault is "add-voter", expected one of .*addVoter/);
-  assert.match(
-    await messageOf("link", { block: true }),
-    /"block", expected one or more of .*blocked/,
-  );
-  assert.match(
-    await messageOf("disk", { fault: "slow" }),
-    /"fault", expected one or more of slow, /,
-  );
-  assert.match(await messageOf("clock", { speed: 2 }), /"speed", expected one or more of rate, /);
+  assert.match(await messageOf("add-votr"), /"add-votr" - did you mean "add-voter"/);
+  assert.match(await messageOf("link", { blok: true }), /"blok" - did you mean "block"/);
+  assert.match(await messageOf("disk", { fault: "slw" }), /fault is "slw"/);
+  assert.match(await messageOf("clock", { speed: 2 }), /"speed", expected one of .*rate, /);
   const idle = scenario("idle", async (c) => {
     await c.start({ peers: 1 });
-    c.do("add-file" as "addFile");
+    c.do("add-fil" as "addFile");
   });
   const { result } = await idle.run({ seed: 1, mode: "sim" });
   assert.equal(result.verdict, "fail");
-  assert.match(result.checks[0]!.message, /^work is "add-file", expected one of .*addFile/);
+  assert.match(result.checks[0]!.message, /"add-fil" - did you mean "add-file"/);
 });
 
 test("calls that a scenario program does not await still complete and affect the verdict", async () => {

@@ -329,7 +329,7 @@ test("parseScenario() warns about valid settings that are probably unintended", 
   );
   assert.equal(
     part,
-    'expect.stats.unavailable is "< 10%", which means 0.1. Percentages are meant only for "split".',
+    'expect.stats.unavailable is "< 10%", which means 0.1, but the statistic is a time in milliseconds. Write a limit such as 500ms.',
   );
   assert.match(share!, /^expect\.stats\.split is "< 10%", .*Use split\.mean/);
   const [nothing] = await warningsOf("expect: { always: [] }");

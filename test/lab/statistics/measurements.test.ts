@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { evaluateStatistic } from "../../../src/lab/checks/thresholds.ts";
 import { csvLines, sampleCsvLines } from "../../../src/lab/results/csv.ts";
 import type { RunResult, Samples } from "../../../src/lab/results/run_result.ts";
-import { readThreshold } from "../../../src/lab/scenario/to_schedule.ts";
+import { readThreshold } from "../../../src/lab/scenario/thresholds.ts";
 import {
   compare,
   computeMatrixFigures,
