@@ -1,13 +1,25 @@
 // The delays and the recorded errors of failed alarms, messages and jobs.
 
+import { backoffDelay, type RetryDelays } from "../actors/backoff.ts";
+import type { Random } from "../actors/random.ts";
+
 export const FIRST_RETRY_MS = 1_000;
 export const MAX_RETRY_MS = 60_000;
 /** This many attempts take about an hour. */
 export const DEFAULT_MAX_ATTEMPTS = 70;
 const MAX_ERROR_CHARS = 1_000;
+/** The largest fraction by which jitter shortens a delay. */
+export const RETRY_JITTER = 0.25;
+const DELAYS: RetryDelays = { firstMs: FIRST_RETRY_MS, maxMs: MAX_RETRY_MS, jitter: RETRY_JITTER };
 
-export function retryDelay(failures: number): number {
-  return Math.min(FIRST_RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS);
+/**
+ * Returns whole milliseconds from {@linkcode FIRST_RETRY_MS} to {@linkcode MAX_RETRY_MS}.
+ *
+ * @param random adds jitter, so that work that has failed together is not retried together
+ */
+export function retryDelay(failures: number, random?: Random): number {
+  const delay = backoffDelay(DELAYS, failures - 1, random && (() => random.next()));
+  return Math.max(FIRST_RETRY_MS, Math.round(delay));
 }
 
 /** Returns a short line without NUL characters and lone surrogates. */

@@ -1,16 +1,18 @@
 // Finds the due work of one kind in a table, runs it, and retries failures.
 
 import { toError } from "../../actors/exit_reason.ts";
-import { FIRST_RETRY_MS, MAX_RETRY_MS, retryDelay, summarizeError } from "../retries.ts";
+import { FIRST_RETRY_MS, MAX_RETRY_MS, RETRY_JITTER, retryDelay, summarizeError } from "../retries.ts";
 import { isMove } from "./failures.ts";
 import type { Limits } from "./limits.ts";
-import type { Timing } from "./timing.ts";
+import type { Pace, Timing } from "./timing.ts";
 
 /** A scan begins with a small page, because usually little work is due. */
 const FIRST_PAGE_ROWS = 8;
 const MAX_PAGE_ROWS = 512;
 /** Further waiting tasks are not kept in memory. A later scan finds them. */
 const MAX_TRACKED_TASKS = 10_000;
+/** The retries of those tasks are spread evenly over this last part of the longest delay. */
+const UNTRACKED_SPREAD_MS = RETRY_JITTER * MAX_RETRY_MS;
 /** How often the wall clock is read during a long wait, because it can jump. */
 const CLOCK_CHECK_MS = 10_000;
 /** How often a crowded key checks whether it has room for more of its backlog. */
@@ -110,6 +112,7 @@ export class WorkScheduler {
   #postponed = Infinity;
   /** The earliest position of failed work that did not fit into `#tasks`. */
   #untracked = Infinity;
+  #untrackedCount = 0;
   #isRetryingUntracked = false;
 
   constructor(timing: Timing, limits: Limits, source: WorkSource) {
@@ -152,7 +155,7 @@ export class WorkScheduler {
     while (this.#rescanFrom < Infinity) {
       const from = this.#rescanFrom;
       this.#rescanFrom = Infinity;
-      await this.#scan(from, false);
+      await this.#scan(from);
     }
     this.#isRescanning = false;
   }
@@ -233,20 +236,24 @@ export class WorkScheduler {
     this.#earliest = Infinity;
     this.#isScanning = true;
     await this.#timing.waitForTree();
-    await this.#scan(from, false);
+    await this.#scan(from);
     this.#isScanning = false;
     this.#setWakeTimer();
   }
 
-  /** Starts the work from the position `since` until now. */
-  async #scan(since: number, isRetry: boolean): Promise<void> {
+  /**
+   * Starts the work from the position `since` until now.
+   *
+   * @param paceRetry set if the scan retries failed work. Awaited before each start.
+   */
+  async #scan(since: number, paceRetry?: Pace): Promise<void> {
     const repaired = new Set<string>();
     this.#repaired.add(repaired);
-    await this.#scanPages(since, isRetry, repaired);
+    await this.#scanPages(since, repaired, paceRetry);
     this.#repaired.delete(repaired);
   }
 
-  async #scanPages(since: number, isRetry: boolean, repaired: Set<string>): Promise<void> {
+  async #scanPages(since: number, repaired: Set<string>, paceRetry?: Pace): Promise<void> {
     const until = this.#wall();
     let last: Work | undefined;
     for (let rows = FIRST_PAGE_ROWS;; rows = Math.min(4 * rows, MAX_PAGE_ROWS)) {
@@ -258,8 +265,12 @@ export class WorkScheduler {
         if (last.position > until) return this.expect(last.position);
         if (this.#join(last) || this.#backlogged.has(last.key)) continue;
         const isCrowded = this.#source.listBacklog && this.#limits.isCrowded(last.key);
-        if (isCrowded) void this.#runBacklog(last.key);
-        else await this.#start(last, isRetry, repaired);
+        if (isCrowded) {
+          void this.#runBacklog(last.key);
+          continue;
+        }
+        if (paceRetry !== undefined) await paceRetry();
+        await this.#start(last, paceRetry !== undefined, repaired);
       }
       if (page.length < rows) return;
     }
@@ -370,7 +381,7 @@ export class WorkScheduler {
     const error = toError(thrown);
     work.failures++;
     const { failures } = work;
-    const delay = this.#tasks.size > MAX_TRACKED_TASKS ? MAX_RETRY_MS : retryDelay(failures);
+    const delay = this.#tasks.size > MAX_TRACKED_TASKS ? MAX_RETRY_MS : retryDelay(failures, this.#timing.ctx.random);
     work.error = summarizeError(error);
     this.#source.report({ key: work.key, error, failures, delay });
     return { ms: delay };
@@ -393,6 +404,7 @@ export class WorkScheduler {
     if (this.#tasks.size > MAX_TRACKED_TASKS) {
       this.#tasks.delete(id);
       this.#untracked = Math.min(this.#untracked, position, task.next);
+      this.#untrackedCount++;
       return this.#retryUntrackedLater();
     }
     task.work.retryAt = Math.ceil(this.#wall() + ms);
@@ -410,10 +422,12 @@ export class WorkScheduler {
   #retryUntrackedLater(): void {
     if (this.#isRetryingUntracked || this.#untracked === Infinity) return;
     this.#isRetryingUntracked = true;
-    this.#timing.after(MAX_RETRY_MS, async () => {
+    this.#timing.after(MAX_RETRY_MS - UNTRACKED_SPREAD_MS, async () => {
       const from = this.#untracked;
+      const pace = this.#timing.spread(this.#untrackedCount, UNTRACKED_SPREAD_MS);
       this.#untracked = Infinity;
-      await this.#scan(from, true);
+      this.#untrackedCount = 0;
+      await this.#scan(from, pace);
       this.#isRetryingUntracked = false;
       this.#retryUntrackedLater();
     });

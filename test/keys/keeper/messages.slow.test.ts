@@ -5,6 +5,7 @@ import { MemoryRows, MemoryStore } from "../../../src/keys/storage/memory_rows.t
 import { simulate } from "../../../src/testing.ts";
 import { storageWith } from "./fake_storage.ts";
 import { openInboxes, STORAGES } from "./inbox.ts";
+import { assertRetryDelays } from "./retry_delays.ts";
 
 const YEAR_MS = 365 * 24 * 3_600_000;
 const range = (length) => Array.from({ length }, (_, n) => n);
@@ -44,7 +45,9 @@ for (const [title, storage] of Object.entries(STORAGES)) {
       const [{ key, attempts, error }] = (await app.statusAt("a")).failingMessages.examples;
       assert.deepEqual([key, attempts, /bad item/.test(error)], ["a", 3, true]);
       assert.deepEqual(await app.readAfter(3_000, "a"), [1, 2, 3]);
-      assert.deepEqual(app.failures.map(({ delay }) => delay), [1_000, 2_000, 4_000, undefined]);
+      const delays = app.failures.map(({ delay }) => delay);
+      assert.equal(delays.pop(), undefined);
+      assertRetryDelays(delays, [1_000, 2_000, 4_000]);
       const { failingMessages, failedMessages } = await app.statusAt("a");
       assert.deepEqual([failingMessages.count, failedMessages.count], [0, 1]);
     });

@@ -83,9 +83,12 @@ test("12,000 failing keys delay no other alarm, and all recover", async () => {
   assert.equal(run.seen.done.size, 12_001);
 });
 
-test("work that does not fit in memory is retried as often as other work", async () => {
+test("work that does not fit in memory is retried as often as other work, and spread out", async () => {
   await using run = await open(10_200, () => Promise.resolve({ ms: 60_000 }));
-  await run.world.advance(150_000);
+  await run.world.advance(52_500);
+  const retried = run.seen.attempts - 10_200;
+  assert.ok(retried > 50 && retried < 150, `${retried} of 200 retries ran halfway through`);
+  await run.world.advance(97_500);
   assert.equal(run.seen.attempts, 3 * 10_200);
 });
 
@@ -100,9 +103,8 @@ test("work runs when it is due, and again at each announced time until it succee
   const check = (plans) =>
     runInVirtualTime(async (ctx) => {
       const began = Math.ceil(ctx.clock.wall());
-      const toSeconds = (time) => Math.round((time - began) / 1_000);
       const alarms = plans.map(([due, failures], n) => (
-        { key: `${n}`, position: began + due * 1_000 + n, due, failures, runs: [], announced: [] }
+        { key: `${n}`, position: began + due * 1_000 + n, failures, runs: [], announced: [] }
       ));
       const list = (since, last, limit) =>
         alarms.filter(({ position, runs, failures }) =>
@@ -111,8 +113,8 @@ test("work runs when it is due, and again at each announced time until it succee
           .map(({ key, position }) => ({ id: key, key, position, failures: 0 }));
       function run({ key, position, retryAt }) {
         const { runs, announced, failures } = alarms[key];
-        announced.push(toSeconds(retryAt ?? position));
-        runs.push(toSeconds(ctx.clock.wall()));
+        announced.push(retryAt ?? position);
+        runs.push(ctx.clock.wall());
         return runs.length > failures ? Promise.resolve("done") : Promise.reject(new Error("no"));
       }
       const timing = new Timing(ctx);
@@ -123,9 +125,14 @@ test("work runs when it is due, and again at each announced time until it succee
       });
       for (const { position } of alarms) scheduler.expect(position);
       await ctx.sleep(60_000);
-      for (const { due, failures, runs, announced } of alarms) {
-        const expected = Array.from({ length: failures + 1 }, (_, n) => due + 2 ** n - 1);
-        assert.deepEqual([runs, announced], [expected, expected]);
+      for (const { position, failures, runs, announced } of alarms) {
+        assert.deepEqual([runs.length, announced[0]], [failures + 1, position]);
+        for (const [n, time] of runs.entries()) {
+          assert.ok(Math.abs(time - announced[n]) < 10, `${runs} instead of ${announced}`);
+          if (n === 0) continue;
+          const fraction = (time - runs[n - 1]) / (1_000 * 2 ** (n - 1));
+          assert.ok(fraction > 0.74 && fraction < 1.01, `${runs}`);
+        }
       }
       assert.deepEqual([scheduler.isIdle, scheduler.waiting, scheduler.begun], [true, [], []]);
     });

@@ -16,6 +16,7 @@ import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
 import type { StateRow } from "../../../src/keys/storage/records.ts";
 import { simulate } from "../../../src/testing.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
+import { assertRetryDelays } from "../keeper/retry_delays.ts";
 
 const YEAR_MS = 365 * 24 * 3_600_000;
 
@@ -88,16 +89,8 @@ for (const [title, [message, fail]] of Object.entries(FAILURES)) {
     await using jobs = await open((...args) => setUp(...args));
     await jobs.job("a").ask.schedule(1_000);
     await jobs.world.advance(150_000);
-    assert.deepEqual(jobs.failures.map(({ delay }) => Number(delay) / 1_000), [
-      1,
-      2,
-      4,
-      8,
-      16,
-      32,
-      60,
-      60,
-    ]);
+    const documented = [1, 2, 4, 8, 16, 32, 60, 60].map((seconds) => 1_000 * seconds);
+    assertRetryDelays(jobs.failures.map(({ delay }) => delay), documented);
     assert.match(`${jobs.failures[0]!["error"]}`, message);
     setUp = (ctx, _key, state) => ctx.onAlarm(() => state.set(7));
     await jobs.world.advance(60_000);

@@ -4,6 +4,8 @@
 // Suspects resume in groups, and each further interruption splits a group into more parts, until
 // the fatal work runs alone.
 
+import { backoffDelay } from "../../../actors/backoff.ts";
+
 /** The crashes that have interrupted one piece of work. */
 export interface Interruptions {
   readonly count: number;
@@ -18,10 +20,10 @@ export const FIRST_INTERRUPTION: Interruptions = { count: 1, alone: 0 };
 const FATAL_CRASHES = 2;
 const MAX_SHARED_BACKOFF_MS = 30_000;
 const LONE_BACKOFF_FACTOR = 4;
-/** How long the least suspected group waits for other work to end. The time doubles with the count. */
-const FIRST_PATIENCE_MS = 30_000;
 /** No suspect waits longer for a backoff or for another group. */
 export const MAX_WAIT_MS = 3_600_000;
+/** How long the least suspected group waits for other work to end. The time doubles with the count. */
+const PATIENCE = { firstMs: 30_000, maxMs: MAX_WAIT_MS };
 
 export function isSuspect({ count }: Interruptions): boolean {
   return count > FIRST_INTERRUPTION.count;
@@ -50,7 +52,9 @@ export function judge({ alone }: Interruptions, canFail: boolean): Verdict {
  * @param firstMs the backoff after the second interruption
  */
 export function findBackoff(after: Interruptions, wasAlone: boolean, firstMs: number): number {
-  if (wasAlone) return Math.min(firstMs * LONE_BACKOFF_FACTOR ** after.alone, MAX_WAIT_MS);
+  if (wasAlone) {
+    return backoffDelay({ firstMs, factor: LONE_BACKOFF_FACTOR, maxMs: MAX_WAIT_MS }, after.alone);
+  }
   return Math.min(firstMs * (after.count - 1), MAX_SHARED_BACKOFF_MS);
 }
 
@@ -87,7 +91,7 @@ export function selectSuspects<T extends Suspect>(
   if (ready.length === 0) return { starting: [], retryAt: backoffEnd };
   const first = ready.reduce((least, each) => compareGroups(each, least) < 0 ? each : least);
   // Work can run for hours, so a group finally starts beside it.
-  const patience = Math.min(FIRST_PATIENCE_MS * 2 ** (first.count - 2), MAX_WAIT_MS);
+  const patience = backoffDelay(PATIENCE, first.count - 2);
   const startAt = running.filter((each) => compareGroups(each, first) !== 0)
     .reduce((latest, { time }) => Math.max(latest, time + patience), now);
   if (startAt > now) return { starting: [], retryAt: Math.min(startAt, backoffEnd) };
