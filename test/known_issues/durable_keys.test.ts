@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { MemoryStore } from "../../src/keys/storage/memory_rows.ts";
-import { actor, keyed, sqliteStorage, storedKeys, supervisor } from "../../src/mod.ts";
-import { simulate } from "../../src/testing.ts";
+import { storedKeys } from "../../src/mod.ts";
 import { openOffice, SETTINGS } from "../keys/jobs/open_office.ts";
 import { storageWith } from "../keys/keeper/fake_storage.ts";
 import { openInboxes } from "../keys/keeper/inbox.ts";
@@ -42,25 +41,4 @@ knownIssue("Deleting a key with millions of messages blocks other keys", {
   await storedKeys(app.world.registry, "inbox").delete("a");
   assert.equal(countStored(), 0);
   assert.ok(Math.max(...removals) < count, "one commit removed all messages");
-});
-
-knownIssue("A key that awaits its own change through another registry repeats it", {
-  failsWith: /the update was repeated/,
-}, async () => {
-  const start = actor(async (ctx, key) => {
-    const count = await ctx.state(0);
-    const job = ctx.job("increment", { run: () => keys.update(key, (value) => value + 1) });
-    return {
-      create() {
-        count.value = 1;
-        job.start(null);
-      },
-    };
-  });
-  const users = keyed({ name: "user", start, storage: sqliteStorage(":memory:") });
-  await using world = await simulate({ seed: 1, root: supervisor({}, [users]) });
-  const keys = storedKeys(world.registry, users);
-  await world.registry.via(users, "a").ask.create();
-  await world.advance(30_000);
-  assert.ok((await keys.get("a")).value <= 2, "the update was repeated");
 });

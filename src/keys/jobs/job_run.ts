@@ -32,15 +32,6 @@ export class RunRequest extends Request {
   static findRun(scope: object | undefined): JobRun | undefined {
     return scope instanceof RunRequest ? scope.#run : undefined;
   }
-
-  /** Called when `run` has set the value of the key `target` with `storedKeys()`. */
-  warnIfSelfInterrupted(target: string): void {
-    const { name, jobs: { transactions: { saved } } } = this.#run;
-    if (saved.cell.name !== target || this.cancelledAt === undefined) return;
-    const problem = `has interrupted its job "${name}" by changing itself with storedKeys(), so ` +
-      "the job and the change can repeat without end. Assign state.value in ctx.transaction()";
-    saved.warn("own repair in a job", problem);
-  }
 }
 
 /** How `run` has ended. An interruption is not an attempt, so the job runs again. */

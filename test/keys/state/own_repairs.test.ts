@@ -151,3 +151,59 @@ describe("a job that updates a key through the system's registry", () => {
     });
   }
 });
+
+describe("work that awaits a change to its own key through the system's registry", () => {
+  /** Lets a key with the value 1 call `change` from `caller`, and lets a minute pass. */
+  async function interruptItself(storage, caller, change) {
+    let finished = 0;
+    const start = actor(async (ctx, key) => {
+      const state = await ctx.state(0);
+      const run = async () => {
+        await change(keys, ctx);
+        // This rejects in a run that outlives its actor.
+        await ctx.sleep(1);
+        finished++;
+      };
+      const job = ctx.job("job", { run });
+      const jobWithDone = ctx.job("done", { run() {}, done: run });
+      ctx.onAlarm(run);
+      return {
+        create: () => state.value = 1,
+        run,
+        job: () => job.start(null),
+        "job's done": () => jobWithDone.start(null),
+        alarm: () => state.alarm = ctx.clock.wall() + 100,
+        "sent message": () => ctx.registry.via(users, key).send.run(),
+      };
+    });
+    const users = keyed({ name: "user", start, storage: storage() });
+    await using world = await simulate({ seed: 1, root: supervisor({}, [users]), onCrash: false });
+    const keys = storedKeys(world.registry, users);
+    const { ask } = world.registry.via(users, "a");
+    await ask.create();
+    await ask[caller]();
+    await world.advance(60_000);
+    return { value: (await keys.get("a")).value, finished };
+  }
+
+  const raiseTo = (keys, least) => keys.update("a", (value) => Math.max(value, least));
+
+  for (const [where, storage] of Object.entries(STORAGES)) {
+    for (const caller of ["job", "job's done", "alarm", "sent message"]) {
+      const test = costly.testIf(where !== "SQLite" || caller !== "job");
+
+      test(`applies the update of a ${caller} once, on ${where}`, async () => {
+        assert.equal((await interruptItself(storage, caller, increment)).value, 2);
+      });
+
+      test(`finishes a ${caller} whose updates change nothing again, on ${where}`, async () => {
+        const outcome = await interruptItself(storage, caller, async (keys, ctx) => {
+          await raiseTo(keys, 5);
+          await ctx.sleep(1);
+          await raiseTo(keys, 7);
+        });
+        assert.deepEqual(outcome, { value: 7, finished: 1 });
+      });
+    }
+  }
+});
