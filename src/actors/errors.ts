@@ -158,8 +158,9 @@ function causeOf(reason: ExitReason): ErrorOptions | undefined {
 
 /**
  * A call did not finish within its timeout (default: 5000 ms for an actor, no limit for a pool).
- * Set a longer limit with `ref.with({ timeout })`. The method may still be running. A retry is safe
- * only if the error's `delivered` property is `"no"`.
+ * Set a longer limit with `ref.with({ timeout })`, or reduce the load if the message names a backlog.
+ * The method may still be running. A retry is safe only if the error's `delivered` property is
+ * `"no"`.
  */
 export class AskTimeoutError extends ActorError {
   /** The error code, `timeout`. */
@@ -176,9 +177,9 @@ export class AskTimeoutError extends ActorError {
     timeout: number,
     delivered: Delivered = "maybe",
     message: string = delivered === "no"
-      ? `${
-        timeoutMessage(target, method, timeout)
-      } while waiting for mailbox space. ${RAISE_TIMEOUT}`
+      ? `${timeoutMessage(target, method, timeout)} while waiting for mailbox space. ${
+        adviseOnBacklog("make fewer calls")
+      }`
       : `${timeoutMessage(target, method, timeout)}. ${RAISE_TIMEOUT}`,
     options?: ErrorOptions,
   ) {
@@ -187,6 +188,15 @@ export class AskTimeoutError extends ActorError {
 }
 
 export const RAISE_TIMEOUT = "Set a longer limit with .with({ timeout }).";
+
+/** From this number of waiting calls, a timeout's message names the backlog. */
+export const MIN_BACKLOG_CALLS = 3;
+
+/** Returns the advice for a timeout behind other calls. `remedy` is a clause in lowercase. */
+export function adviseOnBacklog(remedy: string): string {
+  return "If calls keep arriving faster than they finish, a longer limit will not help, so " +
+    `${remedy}. Otherwise, set a longer limit with .with({ timeout }).`;
+}
 
 /** Returns the first sentence of an `AskTimeoutError`, without its period. */
 export function timeoutMessage(target: string, method: string, timeout: number): string {

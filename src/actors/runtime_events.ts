@@ -242,7 +242,7 @@ export interface RuntimeEvents {
     /** The time between the timeout and the reply, in milliseconds. */
     readonly lateBy: number;
   };
-  /** A request was skipped because its deadline passed while it was queued. */
+  /** A queued ask was skipped because it had timed out, or was about to in an overloaded actor. */
   "ask.expired": {
     /** The method that was called. */
     readonly method: string;

@@ -27,7 +27,7 @@ export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventD
     "job.failed": {"fields":{"keyed":"text","key":"text","error":"object","failures":"number","delay":"number","job":"text","meta":"object","kept":"flag"},"when":"An attempt at a job failed, and is retried after `delay` milliseconds. Without `delay`, the job has ended: `failed` has run, or the job is `kept` as failed. Without `job`, the jobs could not be read or run."},
     "message.failed": {"fields":{"keyed":"text","key":"text","error":"object","failures":"number","delay":"number","id":"number","method":"text"},"when":"A sent message failed, and is retried after `delay` milliseconds. Without `delay`, it is kept as failed. Without `key`, the messages could not be read."},
     "ask.late_reply": {"fields":{"to":"text","method":"text","lateBy":"number"},"when":"A method finished after its caller had timed out."},
-    "ask.expired": {"fields":{"method":"text"},"when":"A request was skipped because its deadline passed while it was queued."},
+    "ask.expired": {"fields":{"method":"text"},"when":"A queued ask was skipped because it had timed out, or was about to in an overloaded actor."},
     "link.refused": {"fields":{"from":"text","message":"text"},"when":"A thread sent data that is not a valid batch of messages."},
     "thread.stuck": {"fields":{"sinceMs":"number"},"when":"A thread was terminated but is still running (a zombie thread)."},
     "thread.gone": {"fields":{"afterMs":"number"},"when":"A zombie thread finally exited."},
