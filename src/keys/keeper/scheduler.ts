@@ -1,7 +1,13 @@
 // Finds the due work of one kind in a table, runs it, and retries failures.
 
 import { toError } from "../../actors/exit_reason.ts";
-import { FIRST_RETRY_MS, MAX_RETRY_MS, RETRY_JITTER, retryDelay, summarizeError } from "../retries.ts";
+import {
+  FIRST_RETRY_MS,
+  MAX_RETRY_MS,
+  RETRY_JITTER,
+  retryDelay,
+  summarizeError,
+} from "../retries.ts";
 import { isMove } from "./failures.ts";
 import type { Limits } from "./limits.ts";
 import type { Pace, Timing } from "./timing.ts";
@@ -381,7 +387,9 @@ export class WorkScheduler {
     const error = toError(thrown);
     work.failures++;
     const { failures } = work;
-    const delay = this.#tasks.size > MAX_TRACKED_TASKS ? MAX_RETRY_MS : retryDelay(failures, this.#timing.ctx.random);
+    const delay = this.#tasks.size > MAX_TRACKED_TASKS
+      ? MAX_RETRY_MS
+      : retryDelay(failures, this.#timing.ctx.random);
     work.error = summarizeError(error);
     this.#source.report({ key: work.key, error, failures, delay });
     return { ms: delay };

@@ -101,3 +101,46 @@ it("a surge that can finish in time is not shed", async () => {
   const wave = () => Promise.all(Array.from({ length: 250 }, () => app.job().ask.work(1)));
   assert.deepEqual(await app.load(30, 100, wave), { ok: 30 });
 });
+
+it("a surge's limit ends although the normal load keeps exceeding it", async () => {
+  await using app = await open({});
+  for (let step = 0; step < 28; step++) {
+    for (let n = 0; n < 300; n++) app.job().ask.work(5).catch(() => {});
+    await app.world.advance(100);
+  }
+  const rejected = [];
+  for (let wave = 0; wave < 9; wave++) {
+    await app.world.advance(4_000);
+    rejected.push((await app.load(2_500, 0, () => app.job("other").ask.note()))["overloaded no"]);
+  }
+  assert.ok(rejected[1] > 0 && rejected.at(-1) === undefined, `${rejected}`);
+});
+
+it("parallel calls to a key are served again after a slow period", async () => {
+  await using app = await open({});
+  const waves = [];
+  for (let wave = 0; wave < 24; wave++) {
+    const ms = wave < 6 ? 120 : 30;
+    waves.push(app.load(8, 0, () => app.job().with({ timeout: 500 }).ask.work(ms)));
+    await app.world.advance(500);
+  }
+  assert.ok((await waves[7])["overloaded no"] > 0);
+  assert.deepEqual(await Promise.all(waves.slice(-5)), new Array(5).fill({ ok: 8 }));
+});
+
+it("most calls of a lasting overload wait briefly, and a trial times out none", async () => {
+  await using app = await open({});
+  const { world } = app;
+  const call = () => app.job().with({ timeout: 1_000 }).ask.work(100);
+  const onset = app.load(150, 33, call);
+  await world.advance(150 * 33);
+  const waits = [];
+  const outcomes = await app.load(900, 33, () => {
+    const sentAt = world.now;
+    return call().then(() => waits.push(world.now - sentAt));
+  });
+  await onset;
+  assert.deepEqual(Object.keys(outcomes).sort(), ["ok", "overloaded no"]);
+  assert.ok(outcomes.ok > 280, `${outcomes.ok} calls succeeded`);
+  assert.ok(waits.filter((ms) => ms <= 400).length > 0.8 * waits.length, `${waits}`);
+});
