@@ -5,6 +5,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { moduleUrl, RUNTIME } from "../src/mod.ts";
+import { RECOVERY_NOTES, RECOVERY_PARTS } from "./overload/recovery.ts";
 import type { Sample, ServiceOptions } from "./overload/service.ts";
 import { runSelectedParts } from "./parts.ts";
 import type { Row, Section } from "./section.ts";
@@ -16,12 +17,12 @@ const LOAD_FACTOR = 3;
 const REQUEST_BYTES = 100;
 const SEND_INTERVAL_MS = 5;
 
-/** Parts have names such as `sqlite-1-set` and `postgres-1000-assign-thread`. */
+/** Parts have names such as `actor`, `sqlite-1-set` and `postgres-1000-assign-thread`. */
 export const overload: Section = {
   name: "overload",
-  title: "durable keys at three times their peak rate",
+  title: "actors, pools and durable keys during and after an overload",
   async run(report) {
-    const parts: Record<string, () => Promise<Row[]>> = {};
+    const parts: Record<string, () => Promise<Row[]>> = { ...RECOVERY_PARTS };
     for (const storage of ["sqlite", "postgres"]) {
       for (const [keys, hasThread] of [[1, false], [1_000, false], [1_000, true]] as const) {
         for (const method of ["set", "assign"] as const) {
@@ -38,6 +39,7 @@ export const overload: Section = {
     }
     const notes = [
       "The peak has 64 callers for one key, and otherwise 1,000. Another process sends the load.",
+      ...RECOVERY_NOTES,
     ];
     return { rows: await runSelectedParts(report, parts), notes };
   },

@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { setTimeout } from "node:timers/promises";
 
 export interface StallingProxy extends Disposable {
   readonly port: number;
@@ -11,6 +12,8 @@ export interface StallingProxy extends Disposable {
   hang(): void;
   /** Closes the connection instead of forwarding this fraction of the replies. */
   loseReplies(fraction: number): void;
+  /** Delays all further data by `ms` milliseconds in each direction, and keeps its order. */
+  delay(ms: number): void;
   /** Forwards new connections to another loopback port. */
   redirect(port: number): void;
   /** Ends a stall or a hang, and delivers the data that was held back. */
@@ -24,14 +27,17 @@ export async function startProxy(target: number): Promise<StallingProxy> {
   let hangs = 0;
   let loss = 0;
   let isHung = false;
+  let delayMs: number | undefined;
   const server = createServer((client) => {
     if (isHung) return void sockets.add(client.on("error", () => {}).resume());
     const upstream = connect(target, "127.0.0.1");
     const hangsAtStart = hangs;
+    let delayed = Promise.resolve();
     const pass = (step: () => void): void => {
       if (hangs > hangsAtStart) upstream.destroy();
       else if (heldBack) heldBack.push(step);
-      else step();
+      else if (delayMs === undefined) step();
+      else delayed = Promise.all([delayed, setTimeout(delayMs)]).then(step);
     };
     for (const [from, to] of [[client, upstream], [upstream, client]] as const) {
       sockets.add(from.setNoDelay());
@@ -50,6 +56,7 @@ export async function startProxy(target: number): Promise<StallingProxy> {
     port: (server.address() as AddressInfo).port,
     stall: () => void (heldBack ??= []),
     loseReplies: (fraction) => void (loss = fraction),
+    delay: (ms) => void (delayMs = ms),
     redirect: (port) => void (target = port),
     hang() {
       hangs++;
