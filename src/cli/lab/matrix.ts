@@ -6,7 +6,9 @@ import type { MatrixTable } from "../../lab/report/matrix.ts";
 import type { MatrixSettings } from "../../lab/run_folder/layout.ts";
 import type { Axis } from "../../lab/sweep/plan.ts";
 import { UsageError } from "../errors.ts";
+import type { Style } from "../io.ts";
 import { formatTable } from "../text/columns.ts";
+import { formatNote } from "./summary_lines.ts";
 
 /** @throws UsageError unless `text` has the form `key=value` */
 function parseAssignment(option: string, text: string): readonly [key: string, value: string] {
@@ -72,11 +74,19 @@ export function parseAxes(matrix: readonly string[], pair: readonly string[]): A
   return [...axes, first.map((_, i) => Object.assign({}, ...paired.map((list) => list[i])))];
 }
 
-export function matrixLines({ head, settings, rows, notes }: MatrixTable): string[] {
+export function matrixLines(
+  { head, settings, rows, notes, settingNotes }: MatrixTable,
+  style: Style,
+): string[] {
   const columns = head.map((title, i) => ({
     title: printable(title),
     align: i < settings ? "left" as const : "right" as const,
   }));
   const cells = rows.map((row) => row.map((cell) => printable(cell)));
-  return [formatTable(columns, cells), "", ...notes.map((note) => printable(note))];
+  return [
+    formatTable(columns, cells),
+    "",
+    ...notes.map((note) => printable(note)),
+    ...settingNotes.map((note) => formatNote(note, style)),
+  ];
 }

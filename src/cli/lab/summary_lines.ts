@@ -31,6 +31,8 @@ interface SummaryInput {
   readonly folder: string;
   /** The command that starts troupe here, such as `npx troupe`, for suggested commands. */
   readonly called: string;
+  /** Whether the runs are a setting of a matrix, or a shard of such a setting. */
+  readonly isOfMatrix?: boolean;
 }
 
 export const VERDICT_LABELS: Readonly<Record<Verdict, string>> = {
@@ -79,10 +81,14 @@ export function summaryLines(input: SummaryInput, style: Style): string[] {
     ...(summary.measured === undefined
       ? [...failoverLines(summary, style), ...statisticsLines(summary, style)]
       : measuredLines(summary.measured, summary.runs.all, style)),
-    ...summary.notes.map((note) => `  ${style.yellow("!")} ${note}`),
+    ...summary.notes.map((note) => `  ${formatNote(note, style)}`),
     "",
     ...endLines(input, summary, style),
   ];
+}
+
+export function formatNote(note: string, style: Style): string {
+  return `${style.yellow("!")} ${printable(note)}`;
 }
 
 function formatReused({ reused }: VerdictFile): string {
@@ -276,11 +282,20 @@ function listVerdictNotes(
   ];
 }
 
-/**
- * One line for a list of scenarios. Failed and inconclusive runs add their reasons, and a scenario
- * that did not pass adds the replay command.
- */
+/** Summarizes one of several scenarios. The notes of a matrix follow its last setting instead. */
 export function shortSummaryLines(input: SummaryInput, style: Style): string[] {
+  const notes = input.isOfMatrix ? [] : input.summary?.notes ?? [];
+  return [
+    ...outcomeLines(input, style),
+    ...notes.map((note) => `      ${formatNote(note, style)}`),
+  ];
+}
+
+/**
+ * One line for the verdict. Failed and inconclusive runs add their reasons, and a scenario that did
+ * not pass adds the replay command.
+ */
+function outcomeLines(input: SummaryInput, style: Style): string[] {
   const { schedule, verdict, summary, called } = input;
   const took = formatDuration(summary?.tookMs ?? 0);
   const runs = pluralize(summary?.runs.all ?? 0, "run");

@@ -2,6 +2,7 @@
 
 import { join, relative, resolve } from "node:path";
 import { redirectConsole } from "../../actors/runtime/threads/redirect_console.ts";
+import { groupBy } from "../../actors/util/group_by.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
 import type { RunResult, Verdict } from "../../lab/results/run_result.ts";
 import { formatSettings, RUN_FILES, type Shard } from "../../lab/run_folder/layout.ts";
@@ -18,7 +19,7 @@ import {
 import { jsonLine } from "../text/json.ts";
 import { matrixLines } from "./matrix.ts";
 import { formatProgress } from "./run_progress.ts";
-import { shortSummaryLines, summaryLines } from "./summary_lines.ts";
+import { formatNote, shortSummaryLines, summaryLines } from "./summary_lines.ts";
 import { describeTraceError } from "./trace_warning.ts";
 
 const BAR_ID = "runs";
@@ -84,9 +85,11 @@ export class SweepPrinter implements SweepListener, Disposable {
     const { io, json, out } = this.#context;
     const folder = relative(io.cwd, path);
     const format = this.#plan.length > 1 ? shortSummaryLines : summaryLines;
+    const isOfMatrix = setting.matrix !== undefined;
+    const input = { schedule, verdict, summary, folder, called: io.called, isOfMatrix };
     const text = json
       ? jsonLine({ ...verdict, folder, summary })
-      : `${format({ schedule, verdict, summary, folder, called: io.called }, out).join("\n")}\n`;
+      : `${format(input, out).join("\n")}\n`;
     this.#current = this.#plan.indexOf(setting) + 1;
     this.#printAboveBar(io.stdout, text);
   }
@@ -179,6 +182,25 @@ export async function printMatrices(
     if (matrix !== undefined) lastFolders.set(matrix.id, relative(context.io.cwd, folder));
   }
   for (const folder of lastFolders.values()) await printMatrix(folder, context);
+  if (lastFolders.size === 0 && !context.json) await printShardNotes(outcomes, context);
+}
+
+/** A shard of a matrix has no table, but has the notes that would follow it. */
+async function printShardNotes(
+  outcomes: readonly SettingOutcome[],
+  { io, out }: CommandContext,
+): Promise<void> {
+  const rows = outcomes.flatMap(({ setting: { matrix }, summary }) =>
+    matrix === undefined ? [] : { ...matrix, notes: summary?.notes ?? [] }
+  );
+  if (rows.length === 0) return;
+  const { mergeSettingNotes } = await import("../../lab/report/setting_notes.ts");
+  for (const [scenario, settings] of groupBy(rows, ({ scenario }) => scenario)) {
+    const notes = mergeSettingNotes(settings).map((note) => formatNote(note, out));
+    if (notes.length > 0) {
+      io.stdout.write(`\n${out.bold(printable(scenario))}\n${notes.join("\n")}\n`);
+    }
+  }
 }
 
 async function printMatrix(folder: string, { io, json, out }: CommandContext): Promise<void> {
@@ -198,7 +220,7 @@ async function printMatrix(folder: string, { io, json, out }: CommandContext): P
   const lines = [
     "",
     out.bold(printable(matrix.scenario)),
-    ...matrixLines(buildMatrixTable(matrix)),
+    ...matrixLines(buildMatrixTable(matrix), out),
     "",
     `  figure   ${figure}`,
     `  report   ${applyInvocationToLine(`troupe report ${shellWord(folder)}`, io.called)}`,

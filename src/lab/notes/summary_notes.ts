@@ -24,7 +24,7 @@ export function collectNotes(
 }
 
 /** Returns one note for each topic. Its details are those of the first run that has the topic. */
-export function mergeRunNotes(results: readonly Pick<RunResult, "seed" | "notes">[]): string[] {
+function mergeRunNotes(results: readonly Pick<RunResult, "seed" | "notes">[]): string[] {
   const topics = new Map<
     string,
     { readonly seed: string; readonly message: string; runs: number }

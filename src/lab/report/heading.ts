@@ -12,6 +12,7 @@ import { evaluateMatrix } from "./matrix.ts";
 import { describeRunsPerSetting } from "./matrix_columns.ts";
 import type { ReportInput } from "./report_input.ts";
 import { renderFacts } from "./reproduce_section.ts";
+import { mergeSettingNotes } from "./setting_notes.ts";
 import { describeSetup, shorten } from "./setup.ts";
 
 /** In the report of a matrix, this heading introduces the one setting that is shown in detail. */
@@ -22,7 +23,10 @@ export function renderRunHeading(
 ): Markup {
   const { schedule, results, matrix, settings = {}, verdict = summary.verdict, planned = 0 } =
     input;
-  const { runs, notes } = summary;
+  const { runs } = summary;
+  const shownAbove = mergeSettingNotes(matrix?.rows ?? []);
+  const notes = (input.notes ?? summary.notes)
+    .filter((note) => !shownAbove.some((line) => line.endsWith(note)));
   const count = runs.all < planned
     ? `Stopped after ${runs.all} of ${planned} runs`
     : pluralize(runs.all, "run");
@@ -30,7 +34,7 @@ export function renderRunHeading(
     `${count} ${describeMode(summary)}.`;
   const outcome = [
     renderVerdict(verdict, results, sentences),
-    notes.map((note) => html`<p class="caveat">${note}</p>`),
+    notes.map(renderNote),
   ];
   if (matrix === undefined) return renderTitle(schedule.name, input, outcome);
   return html`
@@ -41,7 +45,7 @@ export function renderRunHeading(
   `;
 }
 
-/** Names each setting in which a check or a download failed. */
+/** Names each setting in which a check or a download failed, and lists the settings' notes. */
 export function renderMatrixHeading(matrix: Matrix, input: ReportInput, summary: Summary): Markup {
   const { rows } = matrix;
   const { verdict, summary: sentence } = evaluateMatrix(matrix);
@@ -57,7 +61,12 @@ export function renderMatrixHeading(matrix: Matrix, input: ReportInput, summary:
       html`<p class="caveat">Failed: ${formatSettings(settings)} (run <code>${run}</code>)</p>`
     ),
     incomplete.length > 0 && html`<p class="caveat">Downloads failed with ${where}.</p>`,
+    mergeSettingNotes(rows).map(renderNote),
   ]);
+}
+
+function renderNote(note: string): Markup {
+  return html`<p class="caveat">${note}</p>`;
 }
 
 function renderTitle(title: string, { schedule, matrix }: ReportInput, outcome: HtmlChild): Markup {

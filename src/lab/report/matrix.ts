@@ -21,6 +21,7 @@ import {
   listColumns,
   type MatrixColumn,
 } from "./matrix_columns.ts";
+import { mergeSettingNotes } from "./setting_notes.ts";
 
 /** The matrix table as plain strings, independent of the output format. */
 export interface MatrixTable {
@@ -35,6 +36,8 @@ export interface MatrixTable {
   readonly rows: readonly (readonly string[])[];
   /** Sentences that explain how to read the table and which results are missing. */
   readonly notes: readonly string[];
+  /** The notes in the summaries of the settings. */
+  readonly settingNotes: readonly string[];
 }
 
 /** The default columns describe elections, so they say nothing if no run lost its tracker. */
@@ -80,10 +83,9 @@ export function buildMatrixTable(
       ...unfinishedNotes(matrix),
       ...sparseNotes(matrix),
       ...missingFaultNotes(matrix),
-      ...deadLetterNotes(matrix),
-      ...runNotes(matrix),
       ...missingNotes(matrix),
     ],
+    settingNotes: mergeSettingNotes(rows),
   };
 }
 
@@ -198,28 +200,14 @@ export function sparseNotes(matrix: Matrix): string[] {
   });
 }
 
-/** Returns one note for each setting whose figures include runs that lacked a planned fault. */
+/** Names the settings whose figures include runs that lacked a planned fault. */
 function missingFaultNotes({ rows }: Matrix): string[] {
-  return rows.filter(({ runsMissingFault }) => runsMissingFault !== undefined).map((row) =>
-    `${formatSettings(row.settings)}: a fault was not injected in ${row.runsMissingFault} of ` +
-    `${pluralize(row.runs, "run")}.`
-  );
-}
-
-function deadLetterNotes({ rows }: Matrix): string[] {
-  return rows.filter(({ runsWithDeadLetters }) => runsWithDeadLetters !== undefined).map((row) =>
-    `${formatSettings(row.settings)}: messages reached no actor in ${row.runsWithDeadLetters} of ` +
-    `${pluralize(row.runs, "run")}.`
-  );
-}
-
-/** Returns the notes of the runs. A note that all settings have appears once. */
-function runNotes({ rows }: Matrix): string[] {
-  const isCommon = (note: string): boolean => rows.every(({ notes }) => notes?.includes(note));
-  const lines = rows.flatMap(({ settings, notes = [] }) =>
-    notes.map((note) => isCommon(note) ? note : `${formatSettings(settings)}: ${note}`)
-  );
-  return [...new Set(lines)];
+  return mergeSettingNotes(rows.map(({ settings, runs, runsMissingFault }) => ({
+    settings,
+    notes: runsMissingFault === undefined
+      ? []
+      : [`A fault was not injected in ${runsMissingFault} of ${pluralize(runs, "run")}.`],
+  })));
 }
 
 /** Returns one note for each setting with unfinished samples. */

@@ -17,13 +17,13 @@ import {
   type SampleSet,
   type Unit,
 } from "../statistics/mod.ts";
-import { mergeRunNotes } from "../notes/summary_notes.ts";
 import {
   type MatrixMembership,
   type MatrixSettings,
   sourceFileName,
   type VerdictFile,
 } from "./layout.ts";
+import { loadNotes } from "./notes.ts";
 import { listRunsIn, type RunFolder } from "./read.ts";
 
 export interface MatrixRow extends MatrixFigures {
@@ -35,7 +35,7 @@ export interface MatrixRow extends MatrixFigures {
   readonly runsMissingFault?: number;
   /** Number of runs in which a system's tell reached no actor. Absent if there were none. */
   readonly runsWithDeadLetters?: number;
-  /** The notes about faults and actions that differed from the scenario. Absent if there are none. */
+  /** The notes of the setting's summary. Absent if there are none. */
   readonly notes?: readonly string[];
   /** The pooled samples of each metric that `measure` selects, or else of `failover`, by name. */
   readonly samples?: Readonly<Record<string, SampleSet>>;
@@ -129,14 +129,14 @@ export async function compareMembers(
   const settings: MatrixRun[][] = [];
   const missingFault: number[] = [];
   const deadLetters: number[] = [];
-  const notes: string[][] = [];
+  const notes: (readonly string[])[] = [];
   for (const { folder } of members) {
     const results = await folder.results();
     settings.push(
       results.map((run) => ({ seed: run.seed, stats: run.stats, ms: measuredMs(run) })),
     );
     missingFault.push(results.filter(isMissingFault).length);
-    notes.push(mergeRunNotes(results));
+    notes.push(await loadNotes(folder, results));
     deadLetters.push(results.filter(({ stats }) => stats.system?.deadLetters).length);
   }
   const schedule = await members[0]!.folder.schedule();

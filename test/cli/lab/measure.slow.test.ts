@@ -140,8 +140,8 @@ measure: [hops.mean]
 `);
   const { code, stdout, stderr } = await lab.troupe("run x.yaml --matrix params.tells=false,typo");
   assert.deepEqual([code, stderr], [3, ""]);
-  assert.deepEqual(stdout.match(/^.*reached no actor.*$/gm), [
-    "tells=typo: messages reached no actor in 1 of 1 run.",
+  assert.deepEqual(stdout.match(/^.*reached no actor/gm), [
+    "! tells=typo: In 1 of 1 run, 1 message reached no actor",
   ]);
 });
 
@@ -233,8 +233,8 @@ until: 800ms
     stdout,
     /^ok .*\n +[5-7] of 8 runs conclusive\n +faults-fired: f2 \(pause\) failed/m,
   );
-  assert.match(stdout, /^at=200ms\.\.600ms: a fault was not injected in [1-3] of 8 runs\.$/m);
-  assert.doesNotMatch(stdout, /^at=600ms: a fault/m);
+  assert.match(stdout, /^at=200ms\.\.600ms: A fault was not injected in [1-3] of 8 runs\.$/m);
+  assert.doesNotMatch(stdout, /^at=600ms: A fault/m);
 });
 
 test("the report of a system's matrix lays out its charts side by side", async () => {

@@ -56,13 +56,14 @@ test("a program's downloads take as long as those of a file with the same text",
   assert.deepEqual(ofProgram.stats.peers!.targets, ofFile.stats.peers!.targets);
 });
 
-test("slow() delays each event of the peer by its duration", async () => {
+test("slow() keeps the peer busy for its duration after each event", async () => {
   let ms = NaN;
   await run({ voters: 1, profile: "wan" }, async (c) => {
-    await c.slow("peer-1", "20ms");
+    await c.slow("peer-1", "200ms");
+    await timeSearch(c);
     ms = await timeSearch(c);
   });
-  assert.ok(ms >= 20 && ms < 200, `${ms} ms`);
+  assert.ok(ms > 150 && ms < 1_000, `${ms} ms`);
 });
 
 test("heal() ends link faults and partitions, but no other fault", async () => {

@@ -36,7 +36,7 @@ export const show: CliCommand = {
       io.stdout.write(
         json
           ? jsonLine({ ...table, rows })
-          : `${matrixLines(buildMatrixTable(table)).join("\n")}\n`,
+          : `${matrixLines(buildMatrixTable(table), out).join("\n")}\n`,
       );
       return table.rows.length < table.planned ? EXIT.inconclusive : EXIT.ok;
     }

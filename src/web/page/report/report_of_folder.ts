@@ -6,6 +6,7 @@ import type { ReportInput, TracedRun } from "../../../lab/report/mod.ts";
 import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import type { RunFolder } from "../../../lab/run_folder/mod.ts";
 import { loadMatrix } from "../../../lab/run_folder/matrix.ts";
+import { loadNotes } from "../../../lab/run_folder/notes.ts";
 import { chooseTracedSeed } from "../../../lab/run_folder/run_and_save.ts";
 import { findSeedBeyondThreshold } from "../../../lab/run_folder/seed_to_inspect.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
@@ -76,11 +77,13 @@ async function loadReportInput(
     // An outer folder goes first, because it keeps the paths inside it distinct.
     ...folders.sort((a, b) => a.length - b.length),
   ]);
-  removePaths([schedule, results, verdict, matrix]);
+  const notes = await loadNotes(folder, results);
+  removePaths([schedule, results, verdict, matrix, notes]);
   const replay = verdict?.replay ?? `troupe replay ${folder.id}`;
   return {
     schedule: title === undefined ? schedule : { ...schedule, name: title },
     results,
+    notes,
     ...(verdict &&
       { verdict: verdict.verdict, thresholds: verdict.thresholds, planned: verdict.seeds.length }),
     ...(matrix && verdict?.matrix && {
