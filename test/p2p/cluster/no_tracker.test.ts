@@ -42,3 +42,14 @@ test("no_tracker names lagging threads before disks, and three peers for each", 
     ),
   });
 });
+
+test("no_tracker names repeated elections, and does not blame the quorum", async () => {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 3 });
+  await cluster.tracker();
+  cluster.faults.link(cluster.peers, cluster.peers, { only: ["heartbeat_reply"], loss: 1 });
+  await cluster.time.sleep(1_000);
+  await assert.rejects(cluster.peer(1).search("file"), {
+    code: "no_tracker",
+    message: /^(?!.*quorum).*trackers were elected/,
+  });
+});
