@@ -102,7 +102,7 @@ export class Links {
    */
   query<T>(peer: string, ref: PeerRef, send: Send<T>, options: QueryOptions = {}): Promise<T> {
     const { silenceMs = this.floorsOf(peer).queryMs, isLarge = false } = options;
-    const sendPatiently: Send<T> = (target) => send(target.with({ timeout: Infinity }));
+    const sendPatiently: Send<T> = (target) => send(target.with({ timeout: MAX_WAIT_MS }));
     const request = { ...options, silenceMs, graceMs: 0, isImmediate: !isLarge };
     return this.#send(peer, ref, sendPatiently, request);
   }
@@ -223,10 +223,6 @@ export class Links {
         end();
       };
       const onReport = ({ upload, labels }: ProbeReport): "waiting" | "lost" => {
-        if (silenceMs < Infinity && clock.now() - startedAt >= MAX_WAIT_MS) {
-          timeOut();
-          return "waiting";
-        }
         const mayArrive = labels === undefined ? upload !== false : labels.includes(label ?? "");
         if (mayArrive) return "waiting";
         if (labels !== undefined || !isLarge) void attempt();

@@ -27,6 +27,7 @@ class World {
     const self = { id: peer } as AnyRef;
     const ctx = {
       self,
+      random: { next: () => 0 },
       signal: new AbortController().signal,
       registry: {
         register: (name: string, ref: AnyRef, { meta = {} }: { meta?: Meta } = {}) =>
