@@ -4,7 +4,7 @@ import type { PeerId } from "./config.ts";
 import type { Effect, Event } from "./events.ts";
 import { addRound } from "./lease.ts";
 import { heartbeat } from "./messages.ts";
-import { paceHeartbeat } from "./pacing.ts";
+import { paceHeartbeat, withSlowPeers } from "./pacing.ts";
 import type { DurableRecord } from "./record.ts";
 import { isWriting, type State } from "./state.ts";
 import { FOREVER, type Rnd } from "./timers.ts";
@@ -107,9 +107,10 @@ export function sendHeartbeatRound(draft: Draft): void {
   sendHeartbeat(draft, heartbeat(s));
 }
 
-/** Sends `message` to all voters and learners, except for lagging peers that must catch up. */
-export function sendHeartbeat(draft: Draft, message: Heartbeat): void {
+/** Sends a heartbeat to all voters and learners, except for lagging peers that must catch up. */
+export function sendHeartbeat(draft: Draft, plain: Heartbeat): void {
   const { s, now } = draft;
+  const message = withSlowPeers(s, plain);
   const skipped = paceHeartbeat(s, now);
   for (const peer of [...s.config.voters, ...s.learners]) {
     if (peer !== s.settings.peerId && !skipped.includes(peer)) send(draft, peer, message);

@@ -6,7 +6,10 @@ import type { PeerId } from "./config.ts";
 import type { DraftState } from "./draft.ts";
 import type { State } from "./state.ts";
 import { lagAllowance, NEVER } from "./timers.ts";
-import type { HeartbeatReply } from "./wire.ts";
+import type { Heartbeat, HeartbeatReply } from "./wire.ts";
+
+/** Keeps heartbeats small on an overloaded machine, where every follower lags. */
+const MAX_LISTED_PEERS = 4;
 
 /** A follower whose last reply reported lag. */
 export interface LaggingPeer {
@@ -25,8 +28,30 @@ export function recordLag(s: DraftState, peer: PeerId, reply: HeartbeatReply, no
   if (known !== undefined) endPacing(s, peer);
   if (reply.lag === undefined) return;
   const { seq, sentAt } = known ?? { seq: s.seq, sentAt: now };
-  const lag = lagAllowance(s.settings, reply.lag);
+  const { lag } = reply;
   s.lagging = [...s.lagging, { peer, lag, seq, sentAt: reply.seq >= seq ? NEVER : sentAt }];
+}
+
+/**
+ * Adds the slowest followers to a heartbeat. A new tracker would otherwise send them every heartbeat
+ * until they have worked through their mailboxes, so each election would multiply their backlog.
+ */
+export function withSlowPeers({ lagging }: State, message: Heartbeat): Heartbeat {
+  if (lagging.length === 0) return message;
+  const slowest = lagging.toSorted((a, b) => b.lag - a.lag).slice(0, MAX_LISTED_PEERS);
+  return { ...message, slow: slowest.map(({ peer, lag }) => ({ peer, lag })) };
+}
+
+/** Lets a follower remember the slow peers of a heartbeat, in case it becomes the tracker. */
+export function rememberSlowPeers(s: DraftState, { slow }: Heartbeat): void {
+  if (slow === undefined && s.lagging.length === 0) return;
+  s.lagging = (slow ?? []).map(({ peer, lag }) => ({ peer, lag, seq: 0, sentAt: NEVER }));
+}
+
+/** Prepares the pacing for a new term, in which no follower owes a reply yet. */
+export function restartPacing(s: DraftState): void {
+  endPacing(s, s.settings.peerId);
+  s.lagging = s.lagging.map((each) => ({ ...each, seq: 0, sentAt: NEVER }));
 }
 
 /** Lets `peer` receive every heartbeat again, until it reports lag. */
@@ -54,5 +79,5 @@ export function paceHeartbeat(s: DraftState, now: number): readonly PeerId[] {
 function isSkipped(state: State, { peer, lag, sentAt }: LaggingPeer, now: number): boolean {
   const ack = state.acks[state.config.voters.indexOf(peer)];
   const holdsLease = ack !== undefined && ack >= state.ackBase;
-  return !holdsLease && now < sentAt + lag;
+  return !holdsLease && now < sentAt + lagAllowance(state.settings, lag);
 }

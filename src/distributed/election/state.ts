@@ -160,7 +160,7 @@ export interface State {
   readonly missing: readonly PeerId[];
   /** The peers outside the voter set that receive heartbeats. */
   readonly learners: readonly PeerId[];
-  /** On the tracker, the followers whose last reply reported lag. */
+  /** The peers whose last reply reported lag. A follower knows only the slowest of them. */
   readonly lagging: readonly LaggingPeer[];
 }
 

@@ -112,6 +112,11 @@ export interface Heartbeat extends Common {
   readonly seq: number;
   /** Marks a copy that only shows that the tracker is alive. Releases up to 0.9.0 reply anyway. */
   readonly needsNoReply?: true;
+  /**
+   * The slowest followers and their reported lag, so that the next tracker paces their heartbeats
+   * from the start. Absent if there are none, and in releases up to 0.9.0.
+   */
+  readonly slow?: readonly { readonly peer: string; readonly lag: number }[];
 }
 
 /**
@@ -186,6 +191,10 @@ const isVoters = (value: unknown): boolean =>
   Array.isArray(value) && value.length > 0 && value.length <= MAX_VOTERS &&
   value.every((voter) => isText(voter) && voter !== "") && new Set(value).size === value.length;
 
+const isSlowPeers = (value: unknown): boolean =>
+  Array.isArray(value) && value.length <= MAX_VOTERS &&
+  value.every((each) => isText(each?.peer) && isCount(each.lag));
+
 type UncheckedMessage = Readonly<Record<string, unknown>>;
 
 /** The checks are inlined, because every heartbeat passes through this function. */
@@ -202,7 +211,7 @@ const FIELD_CHECKS_BY_KIND: Readonly<
   PREVOTE_R: ({ granted, myEpoch }) => isFlag(granted) && isCount(myEpoch),
   VOTE: () => true,
   VOTE_R: ({ granted, myEpoch }) => isFlag(granted) && isCount(myEpoch),
-  HB: ({ seq }) => isCount(seq),
+  HB: ({ seq, slow }) => isCount(seq) && (slow === undefined || isSlowPeers(slow)),
   HB_R: ({ seq, myEpoch, lag = 0 }) => isCount(seq) && isCount(myEpoch) && isCount(lag),
   RESIGN: () => true,
   CONFIG: ({ voters }) => isVoters(voters),

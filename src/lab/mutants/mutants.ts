@@ -7,6 +7,8 @@ import {
   type Event,
   firstRecord,
   FOREVER,
+  isServing,
+  leaseUntil,
   NEVER,
   precedes,
   type Protocol,
@@ -261,11 +263,18 @@ const leaseOutlastsSleep: Mutant = {
 const repeatExtendsLease: Mutant = {
   name: "repeat-extends-lease",
   says: "a busy tracker extends its lease when it repeats a heartbeat, without waiting for replies",
-  mutate: mutateStateAfter((before, after) =>
-    after.repeatedAt > before.repeatedAt
-      ? { ...after, ackBase: Math.max(after.ackBase, after.repeatedAt) }
-      : after
-  ),
+  mutate: (step) => (state, event, now, rnd) => {
+    const { state: after, effects } = step(state, event, now, rnd);
+    if (after.repeatedAt <= state.repeatedAt) return { state: after, effects };
+    const extended = { ...after, ackBase: Math.max(after.ackBase, now) };
+    if (isServing(state, now)) return { state: extended, effects };
+    const gained = {
+      kind: "lease_gained",
+      epoch: after.epoch,
+      until: leaseUntil(extended),
+    } as const;
+    return { state: extended, effects: [...effects, { kind: "emit", event: gained }] };
+  },
   model: { leases: true },
 };
 

@@ -3,6 +3,7 @@
 import { compareConfig, isVoter, type PeerId, precedes, quorumOf } from "../config.ts";
 import { isPromised, suspectsTrackerAt } from "../lease.ts";
 import { heartbeatReply, vote } from "../messages.ts";
+import { rememberSlowPeers } from "../pacing.ts";
 import { startPreVote } from "./prevote.ts";
 import { adoptEpoch, followerDeadline, forgetTracker, stepDown } from "./roles.ts";
 import { awaitsVotes } from "./slow_votes.ts";
@@ -50,6 +51,7 @@ export function onHeartbeat(draft: Draft, from: PeerId, message: Heartbeat): voi
   if (raised) adoptEpoch(draft, message.epoch, "heartbeat");
   else if (resolveRivalTracker(draft, from, message)) return;
   follow(draft, from, message);
+  rememberSlowPeers(s, message);
   if (!raised && message.needsNoReply === true) return;
   if (!raised || s.role === "learner") acknowledgeHeartbeat(draft, from, message.seq);
   else persist(draft, [{ to: from, message: heartbeatReply(s, s.epoch, message.seq) }]);

@@ -40,7 +40,6 @@ function clearTrackerState(draft: Draft): void {
   if (s.change !== undefined) emit(draft, { kind: "config_dropped", change: s.change });
   s.change = undefined;
   s.missing = [];
-  s.lagging = [];
   emit(draft, { kind: "unregister", epoch: s.epoch });
   draft.effects.push({ kind: "unregister", epoch: s.epoch });
   setDeadline(draft, followerDeadline(draft));

@@ -11,7 +11,7 @@ import {
   updateMissingVoters,
 } from "./membership.ts";
 import { resignation } from "../messages.ts";
-import { recordLag } from "../pacing.ts";
+import { recordLag, restartPacing } from "../pacing.ts";
 import { adoptEpoch, stepDown } from "./roles.ts";
 import type { State } from "../state.ts";
 import { NEVER, stallAllowance } from "../timers.ts";
@@ -39,6 +39,7 @@ export function becomeTracker(draft: Draft): void {
   s.graceUntil = now + s.settings.lease + stallAllowance(s.settings, s.lag);
   s.servedAt = now;
   s.holders = [];
+  restartPacing(s);
   sendHeartbeatRound(draft);
   // With a quorum of 1, the tracker has its lease immediately.
   if (isServing(s, now)) emitLeaseGained(draft);
