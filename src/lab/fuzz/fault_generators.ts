@@ -320,6 +320,8 @@ export const DRILLS: readonly Drill[] = [
           verb: "partition",
           with: { groups: [["rest"], ["tracker"]], oneWay: true },
         },
+        // An overlap with the new tracker's lease shows only once that lease has ended.
+        { id: "resign", when: { at: until - timeoutMin }, verb: "resign", who: "tracker" },
       ];
     },
   },

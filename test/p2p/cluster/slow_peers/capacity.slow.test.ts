@@ -66,11 +66,10 @@ async function check(seed: number, situation: ReturnType<typeof generate>): Prom
     cluster.faults.slow(peer, costMs);
   }
   // A tracker that is too slow for its role is replaced during this time.
-  await cluster.time.sleep(3_000);
+  await cluster.time.sleep(3_000 + CATCH_UP_MESSAGES * costMs);
   await TRIGGERS[trigger](run, (await cluster.tracker()).tracker);
   await cluster.time.sleep(RECOVERY_MS);
   assert.equal(await run.electionsIn(5_000), 0, "elections continue");
-  await cluster.time.sleep(CATCH_UP_MESSAGES * costMs);
   await fetchEverywhere(run, holder);
 }
 

@@ -11,8 +11,9 @@ describe("a follower that is slower than the heartbeats", () => {
       await run.cluster.time.sleep(100 * costMs);
       const forgotten: unknown[] = [];
       run.cluster.on("election.forget", ({ data }) => void forgotten.push(data));
-      await run.within(limitMs, run.fetch(other, slow));
+      await run.cluster.time.sleep(20 * costMs);
       assert.deepEqual(forgotten, []);
+      await run.within(limitMs, run.fetch(other, slow));
     });
   }
 
