@@ -4,11 +4,7 @@ import { machineLimits } from "../../actors/runtime/threads/machine_limits.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import type { SystemEvent } from "../../actors/mod.ts";
 import type { Cluster } from "../../p2p/cluster/api.ts";
-import {
-  checkElectionCapacity,
-  describeScaledChoice,
-  needsScaledProfile,
-} from "../../p2p/cluster/capacity.ts";
+import { checkElectionCapacity, chooseSlowerProfile } from "../../p2p/cluster/capacity.ts";
 import type { CommandContext } from "../commands/command.ts";
 import type { Style } from "../io.ts";
 import type { LiveRegion } from "../terminal/live_region.ts";
@@ -103,10 +99,10 @@ export function formatStartupHeader(
   return lines.join("\n");
 }
 
-/** Adds the profile `scaled`, with a notice, if the cluster needs it on this machine. */
+/** Adds a slower profile, with a notice, if the cluster needs it on this machine. */
 export function chooseProfile(options: UpOptions, { io, quiet }: CommandContext): UpOptions {
-  const { cores } = machineLimits();
-  if (!needsScaledProfile(toTimerSettings(options), cores)) return options;
-  if (!quiet) io.stderr.write(`${describeScaledChoice(options.peers, cores, "command")}\n`);
-  return { ...options, profile: "scaled" };
+  const choice = chooseSlowerProfile(toTimerSettings(options), machineLimits().cores, "command");
+  if (choice === undefined) return options;
+  if (!quiet) io.stderr.write(`${choice.notice}\n`);
+  return { ...options, profile: choice.profile };
 }

@@ -22,7 +22,7 @@ export interface ElectionChoices {
    *   machines is up to 500 ms.
    *
    * Default: `"default"`. Without `timers` and `network`, `createCluster()` on threads chooses
-   * `"scaled"` if there are more than about 43 voters per CPU core, and emits a warning.
+   * `"scaled"` or `"crowd"` if there are more than 39 voters per CPU core, and emits a warning.
    */
   readonly profile?: Profile | "scaled";
   /** Overrides individual timers of the profile. Values are in milliseconds. */

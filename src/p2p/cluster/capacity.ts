@@ -16,9 +16,15 @@ export type Audience = "command" | "program";
 
 /**
  * The CPU time that an election costs per peer. An election of 25 peers on two cores was measured
- * at 40 to 48 ms.
+ * at 40 to 48 ms. This is the upper end, because timers that are too short cause an outage.
  */
-const ELECTION_CPU_PER_PEER_MS = 3.5;
+const ELECTION_CPU_PER_PEER_MS = 3.8;
+
+/** A profile that troupe recommends or chooses for a machine that is too slow for the timers. */
+interface SlowerProfile {
+  readonly profile: "default" | "scaled" | "crowd";
+  readonly timeoutMin: number;
+}
 
 /**
  * Returns a warning if an election on `cores` is expected to take longer than the minimum election
@@ -27,39 +33,60 @@ const ELECTION_CPU_PER_PEER_MS = 3.5;
 export function checkElectionCapacity(settings: TimerSettings, cores: number): string | undefined {
   const { peers = DEFAULT_PEERS, voters = peers } = settings;
   const { timeoutMin } = timersOf(settings);
-  const electionMs = Math.round(voters * ELECTION_CPU_PER_PEER_MS / cores);
+  const electionMs = estimateElectionMs(settings, cores);
   if (electionMs <= timeoutMin) return undefined;
-  const better = listSlowerProfiles(settings).find((each) => each.timeoutMin >= electionMs);
+  const better = findSufficientProfile(settings, cores);
   const remedy = better === undefined ? "a longer --timeout" : `--profile ${better.profile}`;
   return `${describeLoad(voters, cores)} need about ${electionMs} ms to elect a tracker, but the ` +
     `election timeout is ${timeoutMin} ms. Split votes are likely; use ${remedy} to avoid them.`;
 }
 
-/** Returns whether the user left the timers open, and the default timers cannot elect a tracker. */
-export function needsScaledProfile(settings: TimerSettings, cores: number): boolean {
-  const { profile, timers = {}, inNetwork } = settings;
-  const hasChosen = [profile, ...Object.values(timers)].some((value) => value !== undefined);
-  return !hasChosen && !inNetwork && checkElectionCapacity(settings, cores) !== undefined;
-}
-
-/** The notice for a cluster that uses the profile `scaled` although the user did not choose it. */
-export function describeScaledChoice(peers: number, cores: number, audience: Audience): string {
-  const { timeoutMin } = timersOf({ profile: "scaled", peers });
-  return `${describeLoad(peers, cores)} are too many for the default timers, so the cluster uses ` +
-    `the profile scaled, which detects a failed tracker after ${timeoutMin} ms. ` +
-    `Pass ${formatProfileOption("scaled", audience)} to hide this notice.`;
+/**
+ * Returns a slower profile and a notice about it, if the user left the timers open and the default
+ * timers cannot elect a tracker on `cores`.
+ */
+export function chooseSlowerProfile(
+  settings: TimerSettings,
+  cores: number,
+  audience: Audience,
+): { readonly profile: SlowerProfile["profile"]; readonly notice: string } | undefined {
+  const { peers = DEFAULT_PEERS, timers = {}, inNetwork } = settings;
+  const hasChosen = [settings.profile, ...Object.values(timers)].some((each) => each !== undefined);
+  if (hasChosen || inNetwork || checkElectionCapacity(settings, cores) === undefined) return;
+  const { profile, timeoutMin } = findSufficientProfile(settings, cores) ??
+    findSlowestProfile(settings)!;
+  const notice = `${describeLoad(peers, cores)} are too many for the default timers, so the ` +
+    `cluster uses the profile ${profile}, which detects a failed tracker after ${timeoutMin} ms. ` +
+    `Pass ${formatProfileOption(profile, audience)} to hide this notice.`;
+  return { profile, notice };
 }
 
 /** Returns the remedy for an overloaded machine, as a sentence without a full stop. */
 export function adviseOnOverload(settings: TimerSettings, audience: Audience): string {
-  const [slowest] = listSlowerProfiles(settings).sort((a, b) => b.timeoutMin - a.timeoutMin);
+  const slowest = findSlowestProfile(settings);
   const timerOptions = audience === "command" ? "--heartbeat and --timeout" : 'the "timers" option';
   const option = slowest ? formatProfileOption(slowest.profile, audience) : timerOptions;
   return `Use fewer peers, or start the cluster with ${option} for longer timeouts`;
 }
 
+function estimateElectionMs(
+  { peers = DEFAULT_PEERS, voters = peers }: TimerSettings,
+  cores: number,
+): number {
+  return Math.round(voters * ELECTION_CPU_PER_PEER_MS / cores);
+}
+
+function findSufficientProfile(settings: TimerSettings, cores: number): SlowerProfile | undefined {
+  const electionMs = estimateElectionMs(settings, cores);
+  return listSlowerProfiles(settings).find(({ timeoutMin }) => timeoutMin >= electionMs);
+}
+
+function findSlowestProfile(settings: TimerSettings): SlowerProfile | undefined {
+  return listSlowerProfiles(settings).sort((a, b) => b.timeoutMin - a.timeoutMin)[0];
+}
+
 /** Returns the profiles that would lengthen the cluster's election timeout, best choice first. */
-function listSlowerProfiles(settings: TimerSettings): { profile: string; timeoutMin: number }[] {
+function listSlowerProfiles(settings: TimerSettings): SlowerProfile[] {
   return (["default", "scaled", "crowd"] as const)
     .filter((profile) => profile !== "scaled" || !settings.inNetwork)
     .map((profile) => ({ profile, timeoutMin: timersOf({ ...settings, profile }).timeoutMin }))

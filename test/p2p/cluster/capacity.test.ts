@@ -4,10 +4,12 @@ import { CLUSTER_PROFILES } from "../../../src/distributed/election/mod.ts";
 import {
   adviseOnOverload,
   checkElectionCapacity,
-  needsScaledProfile,
+  chooseSlowerProfile,
 } from "../../../src/p2p/cluster/capacity.ts";
 
 const HUNDRED = { peers: 100, inNetwork: false };
+
+const choose = (settings, cores) => chooseSlowerProfile(settings, cores, "program")?.profile;
 
 test("checkElectionCapacity() warns about too many peers per core and suggests a profile", () => {
   assert.match(
@@ -27,9 +29,9 @@ test("checkElectionCapacity() does not warn if the election fits within the time
 });
 
 test("scaled is chosen only if the default cannot elect and the user chose no timers", () => {
-  assert.equal(needsScaledProfile(HUNDRED, 2), true);
-  assert.equal(needsScaledProfile({ ...HUNDRED, timers: {} }, 2), true);
-  assert.equal(needsScaledProfile(HUNDRED, 4), false);
+  assert.equal(choose(HUNDRED, 2), "scaled");
+  assert.equal(choose({ ...HUNDRED, timers: {} }, 2), "scaled");
+  assert.equal(choose(HUNDRED, 4), undefined);
   const others = [
     { peers: 50 },
     { voters: 3 },
@@ -40,8 +42,18 @@ test("scaled is chosen only if the default cannot elect and the user chose no ti
     },
   ];
   for (const other of others) {
-    assert.equal(needsScaledProfile({ ...HUNDRED, ...other }, 2), false, JSON.stringify(other));
+    assert.equal(choose({ ...HUNDRED, ...other }, 2), undefined, JSON.stringify(other));
   }
+});
+
+test("the chosen profile is slow enough for a fraction of a core", () => {
+  const profiles = [[5, 0.25], [12, 0.25], [20, 0.25], [20, 0.5], [20, 1], [40, 1], [20, 0.01]]
+    .map(([peers, cores]) => choose({ peers, inNetwork: false }, cores));
+  assert.deepEqual(profiles, [undefined, "crowd", "crowd", "scaled", undefined, "scaled", "crowd"]);
+  assert.match(
+    chooseSlowerProfile({ peers: 20, inNetwork: false }, 1 / 3, "command")!.notice,
+    /^20 peers on 0\.33 cores .* the profile crowd, .* 500 ms\. Pass --profile crowd /,
+  );
 });
 
 test("advice on overload names a profile only if it has longer timeouts", () => {
