@@ -53,3 +53,22 @@ test("no_tracker names repeated elections, and does not blame the quorum", async
     message: /^(?!.*quorum).*trackers were elected/,
   });
 });
+
+test("a failed search or download names the overload of the machine, and a profile", async () => {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 5 });
+  await cluster.tracker();
+  for (const peer of [3, 4, 5]) await cluster.crash(peer, { hold: true });
+  await cluster.time.sleep(1_000);
+  const peer = cluster.peer(1);
+  await assert.rejects(peer.search("a"), (error) => !/this machine/.test(error.message));
+  const requests = Promise.allSettled([peer.search("a"), peer.download("a")]);
+  await cluster.time.sleep(100);
+  // Both peers stall until shortly before the requests time out.
+  const pauses = [1, 2].map((id) => cluster.faults.pause(id));
+  await cluster.time.sleep(4_800);
+  for (const pause of pauses) await pause.undo();
+  for (const { reason } of await cluster.time.wait("the requests", requests)) {
+    assert.equal(reason.code, "no_tracker");
+    assert.match(reason.message, /ms late .* this machine may be overloaded\. .*profile: "crowd"/);
+  }
+});
