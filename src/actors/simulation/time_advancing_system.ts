@@ -112,6 +112,10 @@ export class TimeAdvancingSystem implements SimulatedSystem {
     return this.#inner.createRef(id, name);
   }
 
+  extendShutdown(): void {
+    this.#inner.extendShutdown();
+  }
+
   terminate(node: NodeId): boolean {
     return this.#inner.terminate(node);
   }

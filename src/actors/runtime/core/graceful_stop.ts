@@ -34,6 +34,7 @@ export class GracefulStop {
   readonly #events: Listeners<LiveEvent>;
   readonly #clock: Clock;
   #deadline: number;
+  readonly #extensionMs: number;
   readonly #backlogMs: number;
   /** Until this time, the shutdown waits for name lookups and for unsupervised actors' methods. */
   readonly #graceEnd: number;
@@ -45,13 +46,18 @@ export class GracefulStop {
   readonly #reservedMs: number;
   #over = false;
 
-  /** @param timeout milliseconds from now */
+  /**
+   * @param timeout milliseconds from now
+   * @param extensionMs the time that the shutdown still has whenever it has made progress
+   */
   constructor(
     node: ActorNode,
     manager: ThreadManager,
     events: Listeners<LiveEvent>,
     timeout: number,
+    extensionMs: number,
   ) {
+    this.#extensionMs = extensionMs;
     this.#node = node;
     this.#manager = manager;
     this.#events = events;
@@ -78,20 +84,12 @@ export class GracefulStop {
    *
    * @param spawned the actors that were spawned outside of any actor, oldest first
    * @param top the top supervisor, if it has started
-   * @param extensionMs the time that the shutdown still has whenever keys have made progress
    */
   async run(
     spawned: readonly ActorId[],
     top: AnyRef | undefined,
-    extensionMs: number,
   ): Promise<void> {
-    using _progress = this.#events.add("keys.stopping", () => {
-      if (extensionMs === 0) return;
-      this.#deadline = Math.max(this.#deadline, this.#clock.now() + extensionMs);
-      this.#node.base.drainDeadline = this.#deadline - extensionMs / 2;
-      this.#node.base.reservedFrom = this.#deadline - this.#reservedMs;
-      if (this.#node.termination.backlogs.isDelayed) this.#announceDelay();
-    });
+    using _progress = this.#events.add("keys.stopping", () => this.extend());
     using _lateTells = this.#countLateTells();
     using budget = new BacklogBudget(this.#node, this.#backlogMs, () => this.#announceDelay());
     const { backlogs } = this.#node.termination;
@@ -106,6 +104,15 @@ export class GracefulStop {
     }
     backlogs.budget = undefined;
     this.#over = true;
+  }
+
+  /** Reports progress, which postpones the timeout. */
+  extend(): void {
+    if (this.#extensionMs === 0 || this.#over) return;
+    this.#deadline = Math.max(this.#deadline, this.#clock.now() + this.#extensionMs);
+    this.#node.base.drainDeadline = this.#deadline - this.#extensionMs / 2;
+    this.#node.base.reservedFrom = this.#deadline - this.#reservedMs;
+    if (this.#node.termination.backlogs.isDelayed) this.#announceDelay();
   }
 
   /** Unlike {@linkcode wait}, continues if the deadline moves in the meantime. */
