@@ -4,11 +4,12 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { pipeline } from "node:stream/promises";
+import type { Clock } from "../actors/mod.ts";
 import { pluralize } from "../actors/util/text.ts";
 import { formatBytes, formatDuration } from "../actors/util/units.ts";
 import type { Agreement, Cluster, Downloaded, FoundFile } from "../p2p/cluster/api.ts";
 import type { ElectionLog } from "./event_analysis.ts";
+import { codeOf, Interrupted } from "./errors.ts";
 import type { LiveRegion } from "./terminal/live_region.ts";
 import { writeRandomFile } from "./sample_files.ts";
 import {
@@ -19,7 +20,7 @@ import {
   sortByName,
 } from "./text/files.ts";
 import { formatTable } from "./text/columns.ts";
-import { pause, unlessAborted } from "./waiting.ts";
+import { pause, unlessAborted, Watchdog } from "./waiting.ts";
 import { isError } from "../actors/util/is_error.ts";
 
 interface DemoContext {
@@ -29,6 +30,7 @@ interface DemoContext {
   readonly checks: Checks;
   readonly region: LiveRegion;
   readonly signal: AbortSignal;
+  readonly timers: Pick<Clock, "setTimeout">;
   /** Prints a line with a timestamp. */
   print(text: string): void;
   /** Pauses between steps so that the user has time to read. */
@@ -46,10 +48,12 @@ const CATALOGUE_POLL_MS = 25;
  * machine, hashing the film takes several seconds.
  */
 const CATALOGUE_IDLE_TIMEOUT_MS = 20_000;
+const TIMEOUT_CODES: readonly unknown[] = ["no_tracker", "timeout"];
+const RETRY_DELAY_MS = 100;
 
 export async function runDemoSteps(stage: DemoContext): Promise<void> {
   const { cluster, signal, print, show, pauseForReader } = stage;
-  const first = await cluster.tracker({ signal });
+  const first = await persist(signal, () => cluster.tracker({ signal }));
   // The first election may have finished before the demo subscribed to events.
   stage.elections.recordTracker(first.tracker, first.epoch);
   stage.reportProgress();
@@ -72,7 +76,7 @@ export async function runDemoSteps(stage: DemoContext): Promise<void> {
   await pauseForReader();
 
   // On a busy machine, the tracker may have changed since the first election.
-  const old = await cluster.tracker({ signal });
+  const old = await persist(signal, () => cluster.tracker({ signal }));
   const second = await crashTracker(stage, old);
   await pauseForReader();
   // Pick a bystander to query: a peer that is neither the crashed tracker, which has just
@@ -90,6 +94,24 @@ export async function runDemoSteps(stage: DemoContext): Promise<void> {
     conflicts.length === 0 && stage.elections.epochs.length >= 2,
     conflicts.join(", ") || "the events show fewer than two epochs",
   );
+}
+
+/**
+ * Repeats `request` while it times out, because the cluster's time limits also expire on a machine
+ * that is merely slow. If the demo stalls meanwhile, rejects with the last timeout.
+ */
+async function persist<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+  let timeout: unknown;
+  for (;;) {
+    try {
+      return await unlessAborted(request(), signal);
+    } catch (error) {
+      if (signal.aborted) throw signal.reason instanceof Interrupted ? error : timeout ?? error;
+      if (!TIMEOUT_CODES.includes(codeOf(error))) throw error;
+      timeout = error;
+    }
+    await pause(RETRY_DELAY_MS, signal).catch(() => {});
+  }
 }
 
 /** A narrower table than that of `list net`, so that it fits into 80 columns. */
@@ -117,19 +139,19 @@ function formatVotes({ elections, cluster }: DemoContext, epoch: number): string
  * index and fills it as the peers report their files.
  */
 async function waitForFullCatalogue(
-  { cluster, files, checks, signal, reportProgress }: DemoContext,
+  { cluster, files, checks, signal, timers, reportProgress }: DemoContext,
   peerId: string,
 ): Promise<FoundFile[]> {
   const wanted = [...files.versions.values()].reduce((sum, versions) => sum + versions, 0);
-  let from = performance.now();
+  using standstill = new Watchdog(CATALOGUE_IDLE_TIMEOUT_MS, timers);
   let seen: FoundFile[] = [];
   let problem: unknown;
-  while (performance.now() - from < CATALOGUE_IDLE_TIMEOUT_MS) {
+  while (!standstill.signal.aborted) {
     try {
       const before = seen.length;
       seen = await unlessAborted(cluster.peer(peerId).network(), signal);
       if (seen.length > before) {
-        from = performance.now();
+        standstill.reset();
         reportProgress();
       }
       if (seen.length === wanted) break;
@@ -150,7 +172,7 @@ async function waitForFullCatalogue(
 
 /** Two peers use this file name for different contents, so both versions must be found. */
 async function searchNotes({ cluster, checks, signal, print }: DemoContext): Promise<void> {
-  const found = await unlessAborted(cluster.peer("peer-4").search(NOTES), signal);
+  const found = await persist(signal, () => cluster.peer("peer-4").search(NOTES));
   const versions = found.map(({ fileId, holders }) =>
     `${fileId.slice(0, 8)} at ${holders.join(", ")}`
   );
@@ -172,7 +194,7 @@ async function download(
 ): Promise<Downloaded> {
   const progress = new DownloadProgress(region, `${peer} ${name}`);
   try {
-    const done = await unlessAborted(
+    const done = await persist(signal, () =>
       cluster.peer(peer).download(file, {
         signal,
         onProgress(transfer) {
@@ -180,9 +202,7 @@ async function download(
           progress.update(transfer);
         },
         ...(holder === undefined ? {} : { holder }),
-      }),
-      signal,
-    );
+      }));
     progress.end();
     reportProgress();
     const from = Object.keys(done.from).join(" and ");
@@ -199,7 +219,7 @@ async function download(
 
 /** Compares the SHA-256 hash with that of the original, which the peer `source` shares. */
 async function verifyDownload(
-  { cluster, checks, signal, print }: DemoContext,
+  { cluster, checks, signal, print, reportProgress }: DemoContext,
   done: Downloaded,
   source: string,
   name: string,
@@ -207,7 +227,7 @@ async function verifyDownload(
   if (done.size >= MIN_PROGRESS_BYTES) print(`comparing ${name} with the original`);
   const original = `${cluster.folders(source).shared}/${name}`;
   const [sourceBytes, copy] = await unlessAborted(
-    Promise.all([sha256(original), sha256(done.path)]),
+    Promise.all([sha256(original, reportProgress), sha256(done.path, reportProgress)]),
     signal,
   );
   checks.check(
@@ -226,7 +246,7 @@ async function checkDetachedBuffers(
   if (done.size === 0) return;
   let [chunks, detached] = [0, 0];
   for (const sender of Object.keys(done.from)) {
-    const { sent } = await unlessAborted(cluster.peer(sender).status(), signal);
+    const { sent } = await persist(signal, () => cluster.peer(sender).status());
     chunks += sent?.chunks ?? 0;
     detached += sent?.detached ?? 0;
   }
@@ -257,7 +277,7 @@ async function searchDuringFailover(
 ): Promise<void> {
   const peer = crashed === "peer-1" ? "peer-3" : "peer-1";
   print(`${peer} searches for ${ALBUM} during the failover`);
-  const found = await unlessAborted(cluster.peer(peer).search(ALBUM), signal);
+  const found = await persist(signal, () => cluster.peer(peer).search(ALBUM));
   const took = formatDuration(performance.now() - crashedAt);
   checks.check(
     `the search finds ${ALBUM}, ${took} after the crash`,
@@ -272,7 +292,7 @@ async function reportFailover(
   crashedAt: number,
 ): Promise<Agreement> {
   const { cluster, checks, elections, signal, print, reportProgress } = stage;
-  const next = await cluster.tracker({ above: old.epoch, signal });
+  const next = await persist(signal, () => cluster.tracker({ above: old.epoch, signal }));
   reportProgress();
   const agreed = performance.now() - crashedAt;
   const failover = elections.failover();
@@ -307,7 +327,7 @@ async function downloadAgain(
 ): Promise<void> {
   const { cluster, checks, signal, print } = stage;
   const peer = ["peer-2", "peer-4"].find((id) => id !== crashed) ?? "peer-2";
-  const [found] = await unlessAborted(cluster.peer(peer).search(FILM), signal);
+  const [found] = await persist(signal, () => cluster.peer(peer).search(FILM));
   const holders = found?.holders ?? [];
   print(`${peer} searches for ${FILM}: available from ${holders.join(", ") || "no peer"}`);
   checks.check("a peer shares the files that it has downloaded", holders.includes("peer-1"));
@@ -428,8 +448,11 @@ async function writeToTwoPeers(
 }
 
 /** Returns the SHA-256 hash of a file in hexadecimal. */
-async function sha256(path: string): Promise<string> {
+async function sha256(path: string, reportProgress: () => void): Promise<string> {
   const hash = createHash("sha256");
-  await pipeline(createReadStream(path, { highWaterMark: MIB }), hash);
+  for await (const chunk of createReadStream(path, { highWaterMark: MIB })) {
+    hash.update(chunk);
+    reportProgress();
+  }
   return hash.digest("hex");
 }

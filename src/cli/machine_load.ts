@@ -1,7 +1,8 @@
-// Detects whether other programs keep all cores of this machine busy.
+// Detects whether other programs or a CPU quota leave this process short of cores.
 
 import { availableParallelism, type CpuInfo, cpus, loadavg } from "node:os";
 import process from "node:process";
+import { machineLimits } from "../actors/runtime/threads/machine_limits.ts";
 import { pause } from "./waiting.ts";
 
 /** How long CPU times are sampled. Windows updates them about every 16 ms. */
@@ -13,6 +14,8 @@ type CpuSample = readonly Pick<CpuInfo, "times">[];
 
 /** Returns whether new threads would have to wait for a core. */
 export async function isMachineBusy(signal: AbortSignal): Promise<boolean> {
+  if (machineLimits().cores < 1) return true;
+  // The load average counts the processes of the whole host, also in a container.
   if (process.platform !== "win32") return (loadavg()[0] ?? 0) > availableParallelism();
   // The load average is always 0 on Windows.
   const before = cpus();

@@ -20,6 +20,27 @@ export function pause(ms: number, signal: AbortSignal): Promise<void> {
   return unlessAborted(over, signal).finally(() => clearTimeout(timer));
 }
 
+/** The length of the steps in which {@linkcode excludePauses} counts time. */
+const STEP_MS = 20;
+
+/**
+ * Returns timers that count only the time in which this thread gets to run. A timer is a chain of
+ * short timers, so a pause of any length counts as one step.
+ */
+export function excludePauses(clock: Pick<Clock, "setTimeout">): Pick<Clock, "setTimeout"> {
+  return {
+    setTimeout(fn: () => void, ms: number): Disposable {
+      let timer: Disposable;
+      const wait = (leftMs: number): void => {
+        const next = leftMs > STEP_MS ? () => wait(leftMs - STEP_MS) : fn;
+        timer = clock.setTimeout(next, Math.min(leftMs, STEP_MS));
+      };
+      wait(ms);
+      return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
+    },
+  };
+}
+
 /** Aborts its signal if no progress is reported within a time limit. */
 export class Watchdog implements Disposable {
   readonly #ms: number;

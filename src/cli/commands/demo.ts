@@ -9,7 +9,6 @@ import { pluralize } from "../../actors/util/text.ts";
 import { formatBytes } from "../../actors/util/units.ts";
 import type { Cluster, ClusterOptions } from "../../p2p/cluster/api.ts";
 import { narrate } from "../../p2p/cluster/events/narrate.ts";
-import { clockStart, threadClock } from "../../actors/runtime/threads/clock.ts";
 import { OverloadDetector } from "../../p2p/cluster/events/overload.ts";
 import { ElectionLog, TakeoverExplainer } from "../event_analysis.ts";
 import { Checks, DEFAULT_FILM_BYTES, makeDemoFiles, runDemoSteps } from "../demo_steps.ts";
@@ -27,17 +26,16 @@ import { parseSizeOption } from "../parser/parse_options.ts";
 import { jsonLine } from "../text/json.ts";
 import { StartupProgress } from "../up/starting.ts";
 import { VERSION } from "../../actors/util/version.ts";
-import { pause, Watchdog } from "../waiting.ts";
+import { excludePauses, pause, unlessAborted, Watchdog } from "../waiting.ts";
 import type { CliCommand, CommandContext } from "./command.ts";
-import { settledWithin } from "../../actors/clock.ts";
 import { REAL_TIMERS } from "../../actors/runtime/threads/real_timers.ts";
 
 /** The demo fails after this long without progress, so that an unattended run always terminates. */
 const STALL_TIMEOUT_MS = 25_000;
 /** The pause between two steps on an interactive terminal. */
 const STEP_PAUSE_MS = 900;
-/** The process exits forcibly if the cluster takes longer than this to shut down. */
-const CLOSE_TIMEOUT_MS = 4_000;
+/** The timers of the demo's time limits, which a slow machine extends. */
+const PATIENT_TIMERS = excludePauses(REAL_TIMERS);
 
 function formatNextSteps(called: string): string {
   const lines = [
@@ -172,7 +170,7 @@ async function runOnNewCluster(
     cluster = started;
     // The start is not watched, because it has time limits of its own, and on Deno it may first
     // download packages.
-    using standstill = new Watchdog(STALL_TIMEOUT_MS, threadClock(clockStart()));
+    using standstill = new Watchdog(STALL_TIMEOUT_MS, PATIENT_TIMERS);
     const signal = AbortSignal.any([context.signal, standstill.signal]);
     print(`peer-1..5 started in 5 worker threads, seed ${cluster.seed}`);
     const elections = new ElectionLog();
@@ -198,6 +196,7 @@ async function runOnNewCluster(
       checks,
       region,
       signal,
+      timers: PATIENT_TIMERS,
       print,
       show,
       pauseForReader: beat,
@@ -225,12 +224,17 @@ async function start(
   });
 }
 
-/** Closes the cluster, and exits the process with an error if the shutdown times out. */
+/** Closes the cluster, and exits the process with an error if the shutdown makes no progress. */
 async function closeOrExit(cluster: Cluster, { io }: CommandContext): Promise<void> {
-  const closing = cluster.close();
-  if (await settledWithin(REAL_TIMERS, closing, CLOSE_TIMEOUT_MS)) return await closing;
-  io.stderr.write(`error: The cluster did not shut down within ${CLOSE_TIMEOUT_MS} ms\n`);
-  io.exit(EXIT.failed);
+  using standstill = new Watchdog(STALL_TIMEOUT_MS, PATIENT_TIMERS);
+  using _progress = cluster.on("peer.down", () => standstill.reset());
+  try {
+    await unlessAborted(cluster.close(), standstill.signal);
+  } catch (error) {
+    if (!standstill.signal.aborted) throw error;
+    io.stderr.write(`error: The cluster did not shut down: ${errorText(error)}\n`);
+    io.exit(EXIT.failed);
+  }
 }
 
 /** How long an event waits for earlier events, which may arrive later from other threads. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { ReorderBuffer } from "../../../src/cli/commands/demo.ts";
 import { writeRandomFile } from "../../../src/cli/sample_files.ts";
-import { Watchdog } from "../../../src/cli/waiting.ts";
+import { excludePauses, Watchdog } from "../../../src/cli/waiting.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import type { FakeCluster, Misbehaviour } from "../fake_cluster.ts";
 import { run } from "../fake_io.ts";
@@ -81,6 +81,47 @@ describe("troupe demo", () => {
     assert.equal(standstill.signal.aborted, false);
     pass(25_000);
     assert.match(standstill.signal.reason.message, /^no progress for 25 s/);
+  });
+
+  it("counts only the time in which it runs towards its limits, which still expire", () => {
+    const expireAfter = (delayOf: (ms: number) => number): number => {
+      let now = 0;
+      const due = [];
+      using standstill = new Watchdog(
+        25_000,
+        excludePauses({
+          setTimeout: (fn, ms) => (due.push({ fn, ms }), { [Symbol.dispose]() {} }),
+        }),
+      );
+      for (const { fn, ms } of due) {
+        now += delayOf(ms);
+        fn();
+      }
+      assert.ok(standstill.signal.aborted);
+      return now;
+    };
+    assert.equal(expireAfter((ms) => ms), 25_000);
+    assert.equal(expireAfter((ms) => ms + 80), 125_000);
+  });
+
+  it("repeats requests that time out", async () => {
+    const timeOutOnce = (object: object, method: string, code: string): void => {
+      object[method] = () => {
+        delete object[method];
+        return Promise.reject(Object.assign(new Error("too slow"), { code }));
+      };
+    };
+    const { code, stdout } = await run(["demo", "--size", "2MiB"], {
+      started(cluster) {
+        timeOutOnce(cluster, "tracker", "no_tracker");
+        const [peer1, peer4] = [cluster.peer("peer-1"), cluster.peer("peer-4")];
+        timeOutOnce(peer1, "download", "no_tracker");
+        timeOutOnce(peer4, "search", "timeout");
+        const getPeer = cluster.peer.bind(cluster);
+        cluster.peer = (id) => ({ "peer-1": peer1, "peer-4": peer4 })[id] ?? getPeer(id);
+      },
+    });
+    assert.equal(code, 0, stdout);
   });
 
   it("prints check results as JSON and the narration to stderr with --json", async () => {
