@@ -101,6 +101,11 @@ export function heartbeatReply(s: DraftState, epoch: number, seq: number): Heart
   return s.lag === 0 ? reply : { ...reply, lag: Math.floor(lagAllowance(s.settings, s.lag)) };
 }
 
+/** Returns a reply that only reports lag. No tracker counts it, because it names no own epoch. */
+export function lagReport(s: DraftState): HeartbeatReply {
+  return { ...heartbeatReply(s, s.epoch, 0), myEpoch: 0 };
+}
+
 export function resignation(s: DraftState, epoch: number): Resign {
   return withGeneration(s, {
     kind: "RESIGN",

@@ -128,7 +128,7 @@ export interface HeartbeatReply extends Common {
   readonly kind: "HB_R";
   /** The sequence number of the acknowledged heartbeat. */
   readonly seq: number;
-  /** The sender's current epoch. */
+  /** The sender's current epoch, or 0 in a reply that only reports lag. */
   readonly myEpoch: number;
   /**
    * The whole milliseconds by which the sender extends its election timeout because its event loop

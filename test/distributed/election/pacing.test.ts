@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { readMessage } from "../../../src/distributed/election/mod.ts";
+import { isServing, readMessage } from "../../../src/distributed/election/mod.ts";
 import {
   bootedPeer,
   type ByHand,
@@ -57,6 +57,18 @@ describe("a follower's reply", () => {
 });
 
 describe("a tracker", () => {
+  it("learns of lag before the follower's epoch is on disk, but gains no lease from that", () => {
+    const tracker = bootedPeer("a", ABC);
+    makeTracker(tracker, ["b"]);
+    const follower = bootedPeer("c", ABC);
+    feed(follower, { kind: "lag", ms: 600 });
+    receive(follower, "a", sent(tracker)[0]!.message);
+    receive(tracker, "c", sent(follower)[0]!.message);
+    assert.equal(isServing(tracker.state, tracker.now), false);
+    acknowledge(tracker, "b");
+    assert.deepEqual(roundsTo(tracker, "c", 12), [12]);
+  });
+
   it("sends every heartbeat to a follower that reports no lag, even if it is silent", () => {
     assert.deepEqual(roundsTo(trackerAfterReply({}), "d", 4), [1, 2, 3, 4]);
   });

@@ -2,7 +2,7 @@
 
 import { compareConfig, isVoter, type PeerId, precedes, quorumOf } from "../config.ts";
 import { isPromised, suspectsTrackerAt } from "../lease.ts";
-import { heartbeatReply, vote } from "../messages.ts";
+import { heartbeatReply, lagReport, vote } from "../messages.ts";
 import { rememberSlowPeers } from "../pacing.ts";
 import { startPreVote } from "./prevote.ts";
 import { adoptEpoch, followerDeadline, forgetTracker, stepDown } from "./roles.ts";
@@ -55,6 +55,10 @@ export function onHeartbeat(draft: Draft, from: PeerId, message: Heartbeat): voi
   if (!raised && message.needsNoReply === true) return;
   if (!raised || s.role === "learner") acknowledgeHeartbeat(draft, from, message.seq);
   else persist(draft, [{ to: from, message: heartbeatReply(s, s.epoch, message.seq) }]);
+  // The write finishes only after the backlog, which grows until the tracker knows of the lag.
+  if (s.lag > 0 && s.durable < s.epochWrite && s.role !== "learner") {
+    send(draft, from, lagReport(s));
+  }
 }
 
 /**

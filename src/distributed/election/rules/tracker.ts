@@ -77,13 +77,14 @@ export function onHeartbeatTick(draft: Draft): void {
  */
 export function onHeartbeatReply(draft: Draft, from: PeerId, message: HeartbeatReply): void {
   const { s, now } = draft;
-  if (s.role !== "tracker" || message.epoch !== s.epoch || message.myEpoch !== s.epoch) return;
+  if (s.role !== "tracker" || message.epoch !== s.epoch) return;
+  recordLag(s, from, message, now);
+  if (message.myEpoch !== s.epoch) return;
   const served = isServing(s, now);
   // Assign the fields directly: half of all messages take this path, and Object.assign is slow.
   const { acks, ackBase } = addAck(s, from, message.seq);
   s.acks = acks;
   s.ackBase = ackBase;
-  recordLag(s, from, message, now);
   recordStoredConfig(draft, from, { epoch: message.configEpoch, version: message.configVersion });
   recordAckForChange(draft, from, sentAt(s, message.seq));
   if (!isServing(s, now)) return;
