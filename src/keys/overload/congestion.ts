@@ -134,11 +134,12 @@ export class Congestion {
     return true;
   }
 
-  /** A call that was admitted and has waited too long is evidence of overload, like a timeout. */
   #shedsAtExit(waitMs: number, leftMs: number): boolean {
     const reserveMs = this.#waitBeforeTrialMs === undefined ? RESERVE_MS : 0;
     if (leftMs >= Math.min(waitMs, reserveMs + this.#msPerItem)) return false;
-    this.#isConfirmed = true;
+    this.#hasExceededLimit = true;
+    // A call that could no longer finish is evidence of overload, like a timeout.
+    this.#isConfirmed ||= leftMs < this.#msPerItem;
     return true;
   }
 }

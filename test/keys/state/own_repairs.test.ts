@@ -192,11 +192,11 @@ describe("work that awaits a change to its own key through the system's registry
     for (const caller of ["job", "job's done", "alarm", "sent message"]) {
       const test = costly.testIf(where !== "SQLite" || caller !== "job");
 
-      test(`applies the update of a ${caller} once, on ${where}`, async () => {
+      test(`applies the update of its ${caller} once, on ${where}`, async () => {
         assert.equal((await interruptItself(storage, caller, increment)).value, 2);
       });
 
-      test(`finishes a ${caller} whose updates change nothing again, on ${where}`, async () => {
+      test(`finishes its ${caller} if repeated updates change nothing, on ${where}`, async () => {
         const outcome = await interruptItself(storage, caller, async (keys, ctx) => {
           await raiseTo(keys, 5);
           await ctx.sleep(1);
