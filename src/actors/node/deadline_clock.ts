@@ -29,3 +29,32 @@ export function createDeadlineClock(host: Host): Clock {
     },
   };
 }
+
+/**
+ * Returns the timers of `deadlines`, but lets each fire at most `maxLateMs` milliseconds after the
+ * same timer of `clock`. The allowance begins only then, so that a blocked thread does not use it up.
+ */
+export function limitLateness(
+  deadlines: Pick<Clock, "setTimeout">,
+  clock: Pick<Clock, "setTimeout">,
+  maxLateMs: number,
+): Pick<Clock, "setTimeout"> {
+  if (deadlines === clock) return clock;
+  return {
+    setTimeout(fn: () => void, ms: number): Disposable {
+      const cancel = (): void => {
+        deadline[Symbol.dispose]();
+        limit[Symbol.dispose]();
+      };
+      const expire = (): void => {
+        cancel();
+        fn();
+      };
+      const deadline = deadlines.setTimeout(expire, ms);
+      let limit: Disposable = clock.setTimeout(() => {
+        limit = clock.setTimeout(expire, maxLateMs);
+      }, ms);
+      return timerHandle(cancel);
+    },
+  };
+}

@@ -4,6 +4,7 @@ import { settledWithin } from "../../clock.ts";
 import { type ActorId, type AnyRef, type Clock, kernelId, nodeOf } from "../../mod.ts";
 import { type NodeId, NOWHERE } from "../../ids.ts";
 import { BACKLOG_BUDGET_MS } from "../../node/backlogs.ts";
+import { limitLateness } from "../../node/deadline_clock.ts";
 import type { ActorNode } from "../../node/node.ts";
 import { rootActorsOf } from "../../node/termination.ts";
 import type { SupervisorProtocol } from "../../supervision/mod.ts";
@@ -21,6 +22,12 @@ import type { LiveEvent } from "./events/event_map.ts";
  * timeout is reserved for stopping the other actors.
  */
 const ORDERED_STOP_FRACTION = 0.75;
+
+/**
+ * How long an expired timeout waits for unread messages. Threads that flood an overloaded main
+ * thread would otherwise postpone their own termination by minutes.
+ */
+const MAX_UNREAD_WAIT_MS = 5_000;
 
 type LiveActor = Pick<ActorInfo, "id" | "parent">;
 
@@ -76,7 +83,8 @@ export class GracefulStop {
   /** Waits for `work` until the shutdown times out, but gives it at least `minWaitMs`. */
   async wait(work: Promise<unknown>, minWaitMs: number = 0): Promise<void> {
     const ms = Math.max(minWaitMs, this.#deadline - this.#clock.now());
-    await (ms === Infinity ? work : settledWithin(this.#clock, work, ms));
+    const timers = limitLateness(this.#clock, this.#node.base.host.clock, MAX_UNREAD_WAIT_MS);
+    await (ms === Infinity ? work : settledWithin(timers, work, ms));
   }
 
   /**
