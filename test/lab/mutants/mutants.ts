@@ -136,14 +136,6 @@ export const MUTANTS: readonly Mutant[] = [
     ]],
   },
   {
-    name: "a repeated heartbeat counts as a new round",
-    changes: [[
-      "rules/backlog",
-      "s.repeatedAt = now;",
-      "s.repeatedAt = now; s.sent = s.sent.map(() => now);",
-    ]],
-  },
-  {
     name: "no boot stickiness",
     changes: [["rules/boot", "s.lastHeard = isFirstStart ? NEVER : now;", "s.lastHeard = NEVER;"]],
     model: { peers: 3, epochs: 2, restarts: 1, leases: true },

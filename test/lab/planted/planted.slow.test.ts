@@ -16,6 +16,7 @@ const FROM: Readonly<Record<string, number>> = {
   "no-check-quorum": 6_600,
   "lease-of-the-lost": 500,
   "lease-outlasts-sleep": 2_400,
+  "repeat-extends-lease": 2_200,
 };
 
 describe("each mutant that scenarios can enable", () => {

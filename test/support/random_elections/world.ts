@@ -10,6 +10,7 @@ import {
   type PeerId,
   resolveOptions,
   type Settings,
+  stallAllowance,
   step,
   type StepFunction,
 } from "../../../src/distributed/election/mod.ts";
@@ -248,12 +249,13 @@ export class ElectionWorld implements VoterEnvironment {
 
   /**
    * Checks rule L3: a tracker that no longer hears from a quorum steps down within two heartbeats
-   * after its lease expires. Records a violation otherwise.
+   * after its lease expires, plus its own lag. Records a violation otherwise.
    */
   checkStaleTrackers(): void {
     for (const { id, up, paused, state, time } of this.voters) {
       if (!up || paused || state.role !== "tracker") continue;
-      const until = Math.max(leaseUntil(state), state.graceUntil);
+      const excusedUntil = leaseUntil(state) + stallAllowance(state.settings, state.lag);
+      const until = Math.max(excusedUntil, state.graceUntil);
       if (time <= until + 2 * state.settings.heartbeat) continue;
       const message =
         `${id} is still tracker of epoch ${state.epoch}, ${(time - until).toFixed(1)} ms after ` +

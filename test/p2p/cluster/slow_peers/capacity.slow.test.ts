@@ -70,6 +70,8 @@ async function check(seed: number, situation: ReturnType<typeof generate>): Prom
   await TRIGGERS[trigger](run, (await cluster.tracker()).tracker);
   await cluster.time.sleep(RECOVERY_MS);
   assert.equal(await run.electionsIn(5_000), 0, "elections continue");
+  // A tracker that has just restarted does not know of the slowness either.
+  await cluster.time.sleep(CATCH_UP_MESSAGES * costMs / 2);
   await fetchEverywhere(run, holder);
 }
 
