@@ -14,12 +14,14 @@ import type { NoteDraft } from "./run_notes.ts";
 
 /** A peer is saturated if it was busy for this share of the run. */
 const SATURATED_BUSY_SHARE = 0.9;
-/** A peer is also saturated if a message waited this long, which reveals a shorter overload. */
-const SATURATED_WAIT_MS = 1_000;
+/** A wait of this length reveals a shorter overload, such as of a tracker that was replaced. */
+const SATURATED_WAIT_MS = 500;
 /** A process is starved if its main thread could not run for this share of the run. */
 const STARVED_SHARE = 0.2;
 /** The share of searches without a result from which a run has a note. */
 const LOST_SEARCH_SHARE = 0.1;
+/** A search that was open for less time may have begun just before the end of the run. */
+const STUCK_SEARCH_MS = 1_000;
 /** The number of saturated peers that a note names after the worst one. */
 const MAX_OTHER_PEERS = 3;
 
@@ -40,7 +42,7 @@ export function* findOverloadNotes(
   if (stalledMs > STARVED_SHARE * result.ms) yield describeStarvation(stalledMs / result.ms);
   else if (saturated.length > 0) yield describeSaturation(saturated, load!, journal);
   yield* findMissingTracker(result);
-  yield* findLostSearches(result, saturated.length > 0);
+  yield* findLostSearches(result);
 }
 
 function formatShare(share: number): string {
@@ -70,8 +72,8 @@ function describeSaturation(
       unnamed > 0 ? ` and ${unnamed} more` : ""
     }.`;
   const text = `${subject} was saturated: ${work}messages waited up to ` +
-    `${formatDuration(wait[worst]!)} in its mailbox.${more} Measure peer:busy and peer:wait to ` +
-    "compare the peers.";
+    `${formatDuration(wait[worst]!)} in its mailbox.${more} The report shows the load of ` +
+    "each peer.";
   return { kind: "saturated", text };
 }
 
@@ -101,11 +103,11 @@ function canDisableTracker({ verb, with: { blocked, held, loss } }: FiredFault):
   return verb === "link" ? Boolean(blocked || held || loss) : verb !== "slow";
 }
 
-/** Without a saturated peer, a search is unfinished only because it began just before the end. */
-function* findLostSearches({ stats }: RunResult, hasSaturatedPeer: boolean): Iterable<NoteDraft> {
+function* findLostSearches({ stats }: RunResult): Iterable<NoteDraft> {
   const count = (field: "started" | "failed" | "unfinished"): number =>
     sum(stats.searches?.map((peer) => peer[field]) ?? []);
-  const unfinished = hasSaturatedPeer ? count("unfinished") : 0;
+  const isStuck = stats.samples?.["search.time"]?.unfinished.some((ms) => ms >= STUCK_SEARCH_MS);
+  const unfinished = isStuck ? count("unfinished") : 0;
   const lost = count("failed") + unfinished;
   if (lost <= LOST_SEARCH_SHARE * count("started")) return;
   const outcome = unfinished > 0 ? "failed or did not finish" : "failed";

@@ -17,7 +17,7 @@ export function renderBusyShare(peer: string, load: LoadStats): HtmlChild {
 }
 
 export function renderLongestWait(peer: string, load: LoadStats): HtmlChild {
-  return highlight(formatValue(load.wait[peer] ?? 0, "ms"), peer, load);
+  return highlight(`${(load.wait[peer] ?? 0).toFixed(1)} ms`, peer, load);
 }
 
 function highlight(text: string, peer: string, load: LoadStats): HtmlChild {

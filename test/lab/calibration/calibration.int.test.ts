@@ -32,11 +32,13 @@ for (const seed of THREAD_SEEDS) {
   });
 }
 
-test("the busy share and the wait match a known cost and rate on real threads", async (t) => {
-  const measured = "Deno" in globalThis ? ["peer:wait"] : ["peer:busy", "peer:wait"];
-  await tryScales(t, async (scale) => {
-    const expectations = await compareLoad("live", 1, scale);
-    assert.deepEqual(expectations.map(({ what }) => what), measured);
-    assert.deepEqual(listDifferences(expectations), []);
+for (const seed of [1, 4]) {
+  test(`seed ${seed}: the busy share and the wait match a known cost and rate on real threads`, async (t) => {
+    const measured = "Deno" in globalThis ? ["peer:wait"] : ["peer:busy", "peer:wait"];
+    await tryScales(t, async (scale) => {
+      const expectations = await compareLoad("live", seed, scale);
+      assert.deepEqual(expectations.map(({ what }) => what), measured);
+      assert.deepEqual(listDifferences(expectations), []);
+    });
   });
-});
+}

@@ -22,18 +22,24 @@ const TOLERANCES = { sim: 1e-6, live: 0.25 };
 export async function compareLoad(mode: Mode, seed: number, scale = 1): Promise<Expectation[]> {
   const dice = new Dice(seed);
   const [calls, costMs, gapMs] = [dice.pick(6, 8), dice.pick(20, 30, 40), dice.pick(2, 5)];
+  // On threads, messages with and without a latency take different paths.
+  const latency = mode === "live" && seed % 2 === 0 ? undefined : 20;
   const schedule = await toSchedule({
-    cluster: { peers: 1, tracker: 1, latency: 20, timers: { heartbeat: "1m", timeout: "4m..5m" } },
+    cluster: { peers: 1, tracker: 1, latency, timers: { heartbeat: "1m", timeout: "4m..5m" } },
     faults: [{ at: 0, do: "slow", who: 1, by: costMs }],
     until: UNTIL_MS,
   }, scale);
   await using run = await openCluster({ seed: String(seed), mode, plan: schedule.cluster });
   const peer = run.subject.cluster.peer(1);
-  const replies = Array.from({ length: BURSTS * calls }, async (_, i) => {
-    await run.until(scale * (100 + Math.floor(i / calls) * PERIOD_MS + i % calls * gapMs));
-    await peer.cancel("no such transfer");
-  });
-  const [findings] = await Promise.all([run.play(schedule), ...replies]);
+  const sendBursts = async (): Promise<void> => {
+    const replies: Promise<unknown>[] = [];
+    for (let i = 0; i < BURSTS * calls; i++) {
+      await run.until(scale * (100 + Math.floor(i / calls) * PERIOD_MS + i % calls * gapMs));
+      replies.push(peer.cancel("no such transfer"));
+    }
+    await Promise.all(replies);
+  };
+  const [findings] = await Promise.all([run.play(schedule), sendBursts()]);
   const expect = (what: string, stated: number): Expectation[] =>
     findMetric(what).samples(findings).values.map((seen) => ({
       what,

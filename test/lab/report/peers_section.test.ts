@@ -157,7 +157,7 @@ test("the table of peers shows each peer's busy share and wait, or says why it c
     render({ ...result, mode, stats: { ...result.stats, load: { wait, targets: {}, ...load } } });
   const page = renderLoad({ busy }, "sim");
   assert.deepEqual(readColumn(page, "Busy"), ["95.0 %", "12.5 %", "0.0 %"]);
-  assert.deepEqual(readColumn(page, "Longest wait"), ["1500 ms", "2 ms", "0 ms"]);
+  assert.deepEqual(readColumn(page, "Longest wait"), ["1500.0 ms", "2.0 ms", "0.0 ms"]);
   const onDeno = renderLoad({}, "live");
   assert.deepEqual(readColumn(onDeno, "Busy"), Array(3).fill("not measured"));
   assert.match(onDeno, /cannot measure how busy a thread is/);

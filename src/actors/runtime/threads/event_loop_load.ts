@@ -1,11 +1,15 @@
 // Measures the load of a real thread, which is busy whenever its event loop is not idle.
 
-import { performance } from "node:perf_hooks";
+import type { performance } from "node:perf_hooks";
 import { LoadMeter } from "../core/thread_load.ts";
 
 /** Returns the milliseconds for which this thread's event loop has not been idle. */
 function readActiveMs(): number {
-  return performance.eventLoopUtilization().active;
+  // The global spares every thread the import of a module that only the lab needs.
+  const global = globalThis.performance as Partial<
+    Pick<typeof performance, "eventLoopUtilization">
+  >;
+  return global.eventLoopUtilization?.().active ?? 0;
 }
 
 /** Deno always reports 0. So does Node.js until the event loop has started. */

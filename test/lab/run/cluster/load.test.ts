@@ -96,6 +96,15 @@ test("failed searches are counted by peer, and have a note", async () => {
   assert.match(listNotes(result), /^3 of \d+ searches failed\./m);
 });
 
+test("a search that begins just before the end of the run has no note", async () => {
+  const { result } = await play(
+    ["at: 0s, do: link, delay: 20ms"],
+    `${PATIENT}\nwork: [{ at: 1.99s, do: search, who: 2 }]`,
+  );
+  assert.equal(result.stats.searches![0].unfinished, 1);
+  assert.equal(listNotes(result), "");
+});
+
 test("a note reports a cluster without a tracker, unless a fault removed its quorum", async () => {
   const distant = await play([], "cluster: { peers: 3, latency: 200ms }");
   assert.match(listNotes(distant.result), /^the cluster had no tracker for \d+% of the run/);
