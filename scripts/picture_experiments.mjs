@@ -22,6 +22,7 @@ const { shapeOf, tasksOf } = await import(
 );
 const GUIDES = [
   "docs/how-to/run_an_experiment.md",
+  "docs/how-to/find_the_bottleneck.md",
   "docs/how-to/choose_timers.md",
   "docs/how-to/change_the_rules.md",
 ];

@@ -63,7 +63,13 @@ async function runGuide(page: string, taskCount: number): Promise<void> {
   }
 }
 
-for (const [page, taskCount] of Object.entries({ run_an_experiment: 19, change_the_rules: 8 })) {
+for (
+  const [page, taskCount] of Object.entries({
+    run_an_experiment: 19,
+    change_the_rules: 8,
+    find_the_bottleneck: 2,
+  })
+) {
   test(`each command of ${page}.md prints its columns, with a figure in every row`, {
     skip: NEEDS_BASH || ON_DENO,
   }, () => runGuide(page, taskCount));
