@@ -47,7 +47,7 @@ export type { Effect, Event } from "./events.ts";
 export { awaitsDisk } from "./rules/slow_votes.ts";
 export { isServing, leaseUntil, sentAt } from "./lease.ts";
 export { isConfigAgreed } from "./rules/membership.ts";
-export { isHeartbeatOverdue, lastRoundAt } from "./rules/backlog.ts";
+export { excusedUntil, isHeartbeatOverdue, lastRoundAt } from "./rules/backlog.ts";
 export * from "./names.ts";
 export {
   createTornWrite,

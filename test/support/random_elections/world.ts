@@ -4,13 +4,12 @@
 import { FNV_BASIS, hash } from "../../../src/actors/random.ts";
 import {
   type ElectionOptions,
+  excusedUntil,
   firstRecord,
-  leaseUntil,
   type Message,
   type PeerId,
   resolveOptions,
   type Settings,
-  stallAllowance,
   step,
   type StepFunction,
 } from "../../../src/distributed/election/mod.ts";
@@ -249,13 +248,12 @@ export class ElectionWorld implements VoterEnvironment {
 
   /**
    * Checks rule L3: a tracker that no longer hears from a quorum steps down within two heartbeats
-   * after its lease expires, plus its own lag. Records a violation otherwise.
+   * after its lease expires, plus an allowance for lag. Records a violation otherwise.
    */
   checkStaleTrackers(): void {
     for (const { id, up, paused, state, time } of this.voters) {
       if (!up || paused || state.role !== "tracker") continue;
-      const excusedUntil = leaseUntil(state) + stallAllowance(state.settings, state.lag);
-      const until = Math.max(excusedUntil, state.graceUntil);
+      const until = Math.max(excusedUntil(state), state.graceUntil);
       if (time <= until + 2 * state.settings.heartbeat) continue;
       const message =
         `${id} is still tracker of epoch ${state.epoch}, ${(time - until).toFixed(1)} ms after ` +

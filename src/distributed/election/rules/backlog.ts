@@ -2,6 +2,7 @@
 // docs/election.md). A successor would inherit the same load, and the announcements of all peers
 // too. These rules never extend the lease.
 
+import { isVoter } from "../config.ts";
 import { type Draft, emit, sendHeartbeat } from "../draft.ts";
 import { isServing, leaseUntil } from "../lease.ts";
 import { heartbeat } from "../messages.ts";
@@ -20,12 +21,18 @@ function mayCatchUp(state: State, now: number): boolean {
 }
 
 /**
- * Returns whether the tracker's own lag explains why it has no lease. The acknowledgements may be
- * waiting unread, or the heartbeats have left late.
+ * Returns until when lag explains that the tracker has no lease. If the tracker lags, the
+ * acknowledgements may be waiting unread. If voters lag, the heartbeats may be.
  */
+export function excusedUntil(state: State): number {
+  const voters = state.lagging.filter(({ peer }) => isVoter(state.config, peer));
+  const lag = state.lag + Math.max(0, ...voters.map(({ lag }) => lag));
+  return leaseUntil(state) + stallAllowance(state.settings, lag);
+}
+
+/** Returns whether the tracker may keep its role without a lease. */
 export function isExcusedByLag(state: State, now: number): boolean {
-  const excusedUntil = leaseUntil(state) + stallAllowance(state.settings, state.lag);
-  return now < excusedUntil && mayCatchUp(state, now);
+  return now < excusedUntil(state) && mayCatchUp(state, now);
 }
 
 /** Returns when the tracker's timer last started a heartbeat round. */

@@ -88,6 +88,22 @@ describe("a tracker whose lag stays the same", () => {
   });
 });
 
+describe("a tracker whose voters lag", () => {
+  it("waits for their replies for as long as they have reported, but not for a learner's", () => {
+    const rolesAfter = (from: string): string[] => {
+      const tracker = servingTracker();
+      receive(tracker, from, { kind: "HB_R", epoch: 1, lag: 300 });
+      return [400, 100].map((ms) => {
+        tracker.now += ms;
+        timeOut(tracker);
+        return tracker.state.role;
+      });
+    };
+    assert.deepEqual(rolesAfter("b"), ["tracker", "follower"]);
+    assert.equal(rolesAfter("d")[0], "follower");
+  });
+});
+
 describe("a follower that receives a repeated heartbeat", () => {
   const REPEATED = { kind: "HB", epoch: 1, needsNoReply: true } as const;
 
