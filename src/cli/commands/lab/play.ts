@@ -35,7 +35,7 @@ export const play: CliCommand = {
     ],
     [
       "troupe play latest",
-      "open the newest run at its first failed seed, or at its slowest seed if none failed",
+      "open the newest run at its worst seed",
     ],
   ],
   needsNoCleanup: true,

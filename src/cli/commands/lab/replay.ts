@@ -23,7 +23,7 @@ export const replay: CliCommand = {
   examples: [
     [
       "troupe replay latest",
-      "replay the first failed seed of the newest run, or the slowest seed if none failed",
+      "replay the worst seed of the newest run",
     ],
     ["troupe replay latest --seed 67 --json", "print the full trace of seed 67 as JSON"],
   ],
