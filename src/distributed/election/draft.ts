@@ -4,6 +4,7 @@ import type { PeerId } from "./config.ts";
 import type { Effect, Event } from "./events.ts";
 import { addRound } from "./lease.ts";
 import { heartbeat } from "./messages.ts";
+import { peerOf } from "./names.ts";
 import { paceHeartbeat, withSlowPeers } from "./pacing.ts";
 import type { DurableRecord } from "./record.ts";
 import { isWriting, type State } from "./state.ts";
@@ -111,9 +112,11 @@ export function sendHeartbeatRound(draft: Draft): void {
 export function sendHeartbeat(draft: Draft, plain: Heartbeat): void {
   const { s, now } = draft;
   const message = withSlowPeers(s, plain);
-  const skipped = paceHeartbeat(s, now);
+  // A learner is listed under its peer ID, but replies under its voter ID.
+  const skipped = paceHeartbeat(s, now).map(peerOf);
   for (const peer of [...s.config.voters, ...s.learners]) {
-    if (peer !== s.settings.peerId && !skipped.includes(peer)) send(draft, peer, message);
+    const isSkipped = skipped.length > 0 && skipped.includes(peerOf(peer));
+    if (peer !== s.settings.peerId && !isSkipped) send(draft, peer, message);
   }
 }
 

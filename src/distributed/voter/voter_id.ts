@@ -2,8 +2,9 @@
 
 import type { Clock } from "../../actors/mod.ts";
 import { FNV_BASIS, hash } from "../../actors/random.ts";
+import { SUFFIX_SEPARATOR } from "../election/names.ts";
 
-const SUFFIX_SEPARATOR = "#";
+export { peerOf } from "../election/names.ts";
 
 /**
  * Returns a URI for `peer`, such as `troupe:peer-1`. The election compares these URIs to break ties
@@ -11,16 +12,6 @@ const SUFFIX_SEPARATOR = "#";
  */
 export function uriOf(peer: string): string {
   return `troupe:${peer}`;
-}
-
-/**
- * Returns the peer that a voter ID belongs to. A voter ID has a suffix, as in `peer-3#mh2k1x4a`, if
- * the peer joined other machines or lost its vote record. A peer without its record needs a new
- * voter ID because its earlier votes are unknown.
- */
-export function peerOf(voter: string): string {
-  const end = voter.lastIndexOf(SUFFIX_SEPARATOR);
-  return end === -1 ? voter : voter.slice(0, end);
 }
 
 /**

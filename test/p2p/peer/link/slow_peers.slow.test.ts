@@ -1,6 +1,7 @@
 // Slow peers make commands slow, but do not fail them. All times are virtual.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SimulatedMachines } from "../../../../src/lab/machines/mod.ts";
 import { createCluster } from "../../../../src/mod.ts";
 import { Traffic } from "../../../support/crowd.ts";
 
@@ -53,6 +54,18 @@ test("a download drops neither of two holders that work through a backlog", asyn
   await cluster.peer(4).download("a.txt");
   await cluster.time.sleep(10);
   assert.deepEqual(stalled, [0]);
+});
+
+test("downloads wait for a slow learner on another machine", async () => {
+  using machines = new SimulatedMachines(1);
+  const desk = await machines.start("desk", { peers: 3 });
+  const files = { "nas-1": { "a.txt": "a" } };
+  const nas = await machines.start("nas", { join: ["desk"], learner: true, files });
+  await machines.advance(3_000);
+  nas.faults.slow("nas-1", 300);
+  await machines.advance(10_000);
+  const results = await Promise.all([1, 2, 3].map((n) => desk.peer(n).download("a.txt")));
+  for (const { ms } of results) assert.ok(ms < 30_000, `${ms} ms`);
 });
 
 test("lists at a slow tracker cause fewer than two probes each", async () => {
