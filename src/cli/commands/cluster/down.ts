@@ -16,7 +16,7 @@ import { settledWithin } from "../../../actors/clock.ts";
 import { REAL_TIMERS } from "../../../actors/runtime/threads/real_timers.ts";
 
 /** How long a cluster may take to stop all its threads. */
-const SHUTDOWN_TIMEOUT_MS = 20_000;
+const SHUTDOWN_TIMEOUT_MS = 60_000;
 /** How long a peer may take to report the voter set. */
 const STATUS_TIMEOUT_MS = 1_000;
 
