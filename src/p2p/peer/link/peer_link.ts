@@ -32,7 +32,7 @@ interface Wait {
   readonly startedAt: number;
   /** The number of the first probe whose result concerns the waiter. */
   firstProbe: number;
-  /** Signs of life extend the wait only until the waiter's message first proves to be lost. */
+  /** Since when every probe has shown a loss. Later signs of life do not extend the wait. */
   lostAt: number;
 }
 
@@ -242,10 +242,13 @@ export class PeerLink {
     this.#quietSince ??= this.#now();
     this.#openProbe = { sentAt: this.#now(), quietMs: this.quietMs };
     const recordReply = this.expectReply(true);
+    const plausibleMs = patienceMs(this.roundTripMs, SILENCE_TIMEOUT_MS);
     this.#sendProbe().then((report) => {
       this.#lastReportAt = this.#now();
       this.#deliver(report, number);
       recordReply();
+      // The peer may have been paused. Without a new measurement, it would count as very slow.
+      if (number === this.#probesSent && this.#roundTripMs > plausibleMs) this.#probe();
       this.#schedule(this.#waits);
     }, () => {
       if (number < this.#probesSent) return;
@@ -261,7 +264,10 @@ export class PeerLink {
     for (const wait of this.#waits) {
       if (number < wait.firstProbe) continue;
       wait.firstProbe = number + 1;
-      if (wait.waiter.onReport(report) === "waiting") continue;
+      if (wait.waiter.onReport(report) === "waiting") {
+        wait.lostAt = Infinity;
+        continue;
+      }
       wait.firstProbe = this.#probesSent + 1;
       wait.lostAt = Math.min(wait.lostAt, this.#now());
     }

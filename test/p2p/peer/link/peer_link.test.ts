@@ -107,6 +107,19 @@ describe("a wait on a link", () => {
     assert.equal(await clock.run(request(5_000, "lost")), 5_101);
   });
 
+  it("continues while a reply is in transit, although the first probe overtook it", async () => {
+    const { link, clock, pass } = createLink(1);
+    let hasEnded = false;
+    using _wait = link.watch({
+      silenceMs: 5_000,
+      graceMs: 0,
+      onReport: () => clock.now() < 200 ? "lost" : "waiting",
+      onSilence: () => hasEnded = true,
+    });
+    await pass(10_000);
+    assert.equal(hasEnded, false);
+  });
+
   it("follows the pace of a slow peer, but forgets that pace after an idle period", async () => {
     for (const [idleMs, waitMs] of [[0, 12_000], [60_000, 5_000]] as const) {
       const { link, clock, request, pass } = createLink();

@@ -102,6 +102,18 @@ test("search() times out after 15 s if its peer is paused", async () => {
   await fault.undo();
 });
 
+test("a peer's earlier pause does not lengthen the wait during its next pause", async () => {
+  await using cluster = await start(2);
+  for (let i = 0; i < 2; i++) {
+    const [fault, startedAt] = [cluster.faults.pause(2), cluster.time.now()];
+    await assert.rejects(cluster.peer(2).search("a.txt"), { code: "timeout" });
+    assert.equal(Math.round(cluster.time.now() - startedAt), 15_000);
+    await cluster.time.sleep(10_000);
+    await fault.undo();
+    await cluster.time.sleep(1_000);
+  }
+});
+
 test("search() and tracker() outlast a failover with long timers", async () => {
   const timers = { heartbeat: 1_000, timeoutMin: 20_000, timeoutMax: 24_000 };
   await using cluster = await start(5, { timers, voters: 3 });
