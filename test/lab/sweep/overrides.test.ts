@@ -32,7 +32,12 @@ test("a value of a matrix wins over --set, whichever is nested in the other", as
   assert.deepEqual(await paramsWith(set, { "params.retry": JSON.stringify(retry) }), { retry });
 });
 
-test("two axes that assign the same key are rejected", async () => {
+test("a key can repeat its value in a mapping, to get a column of its own", async () => {
+  const settings = { "params.retry.tries": "1", "params.retry": "{ tries: 1, pause: 10 }" };
+  assert.deepEqual(await paramsWith({}, settings), { retry: { tries: 1, pause: 10 } });
+});
+
+test("two axes that assign different values to one key are rejected", async () => {
   await assert.rejects(
     combineOverrides({}, { "params.retry.tries": "1", params: "{ retry: { tries: 2 } }" }),
     /params\.retry\.tries is varied, but params=.* also sets it/,
