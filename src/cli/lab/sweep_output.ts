@@ -28,6 +28,8 @@ const CHANGE_CONSEQUENCES: Readonly<Record<ChangeUse, string>> = {
   loaded: "Stopping, so that the results do not mix two versions. Repeat the command, or restore " +
     "the file and continue with --reuse.",
   "not loaded": "The results are those of the earlier version.",
+  importable: "The runs may have imported two versions of it, so the sweep is inconclusive, and " +
+    "--reuse will ignore its results.",
   unknown: "If the runs read this file, their results may mix two versions, so --reuse will " +
     "ignore them.",
 };

@@ -20,6 +20,8 @@ export class CodeGuard implements Disposable {
   readonly #loads: LoadWatcher;
   /** The changed files that a run may have read. A thread can keep them after they are restored. */
   readonly #suspects = new Set<SourceFile>();
+  /** The suspects that the code imports. The other suspects may be outputs. */
+  readonly #editedImports = new Set<SourceFile>();
   #hasLoadedEdit = false;
   #lastCheckAt = performance.now();
 
@@ -63,6 +65,11 @@ export class CodeGuard implements Disposable {
     return "the sweep loaded a module whose path is not in the code";
   }
 
+  /** Returns whether the runs so far may have imported an edited file without troupe's loader. */
+  hasEditedImport({ code }: Setting): boolean {
+    return code?.files.some((file) => this.#editedImports.has(file)) ?? false;
+  }
+
   /** Returns whether one of the modules that were loaded since the last check has changed. */
   #checkNewLoads(): boolean {
     const loaded = this.#loads.takeNewLoads();
@@ -74,14 +81,23 @@ export class CodeGuard implements Disposable {
         return true;
       }
     }
-    for (const code of this.#snapshots) this.#suspectChanges(code, loaded);
+    for (const code of this.#snapshots) this.#checkImports(code, loaded);
     return false;
   }
 
   /** A named script that troupe has not loaded may be an output, a subprocess or data. */
   #checkUnseenFiles(code: CodeSnapshot): void {
     const scripts = code.list("named").filter((file) => !this.#loads.hasLoaded(file));
-    this.#suspectChanges(code, [...code.list("dynamic"), ...scripts]);
+    this.#checkImports(code, code.list("dynamic"));
+    this.#suspectChanges(code, scripts);
+  }
+
+  #checkImports(code: CodeSnapshot, modules: readonly SourceFile[]): void {
+    const edited = findChanged(code.withImports(modules, "declared"));
+    if (edited === undefined) return this.#suspectChanges(code, modules);
+    this.#suspects.add(edited);
+    this.#editedImports.add(edited);
+    this.#listener.onCodeChange(edited.path, "importable");
   }
 
   #suspectChanges(code: CodeSnapshot, modules: readonly SourceFile[]): void {

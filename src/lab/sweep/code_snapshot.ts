@@ -11,7 +11,9 @@ const PLACEHOLDER = /\$\{[^}]*\}/g;
 interface Dependencies {
   /** The files that are certainly loaded together with it. */
   readonly certain: readonly SourceFile[];
-  /** The files that may be loaded together with it, including the certain ones. */
+  /** Adds the targets of the import declarations that can refer to several files. */
+  readonly declared: readonly SourceFile[];
+  /** Adds the targets of type imports, and of imports inside comments and strings. */
   readonly possible: readonly SourceFile[];
   /** The targets of its `import()` and `require()`. */
   readonly dynamic: readonly SourceFile[];
@@ -20,6 +22,8 @@ interface Dependencies {
   /** Describes an import whose target troupe cannot determine. */
   readonly unknownImport: string | undefined;
 }
+
+type Certainty = "certain" | "declared" | "possible";
 
 /** A module and the files of the project that it can load, as they were when the sweep was planned. */
 export class CodeSnapshot {
@@ -46,7 +50,7 @@ export class CodeSnapshot {
   }
 
   /** Returns those of `modules` that belong to this snapshot, with all their static imports. */
-  withImports(modules: readonly SourceFile[], certainty: "certain" | "possible"): SourceFile[] {
+  withImports(modules: readonly SourceFile[], certainty: Certainty): SourceFile[] {
     const files = new Set(modules.filter((module) => this.#graph.has(module)));
     for (const file of files) {
       for (const imported of this.#graph.get(file)![certainty]) files.add(imported);
@@ -111,6 +115,7 @@ export class CodeSnapshots {
     const scripts = scan.namedScripts.flatMap((name) => fillPlaceholders(name, values));
     return {
       certain: listFiles(statics.filter(({ files }) => files.length === 1)),
+      declared: listFiles(statics),
       possible: listFiles([...statics, ...inert]),
       dynamic: listFiles(dynamic),
       named: this.#read(scripts.flatMap((name) => [

@@ -36,8 +36,11 @@ export interface SweepListener {
   onCodeChange(path: string, use: ChangeUse): void;
 }
 
-/** Whether a run loaded the changed version of a file. Only `"loaded"` stops the sweep. */
-export type ChangeUse = "loaded" | "not loaded" | "unknown";
+/**
+ * Whether a run loaded the changed version of a file. Only `"loaded"` stops the sweep.
+ * `"importable"` means that the code imports the file in a way that troupe cannot observe.
+ */
+export type ChangeUse = "loaded" | "not loaded" | "importable" | "unknown";
 
 /** Omits the results, so that a setting needs little memory once it is saved. */
 export interface SettingOutcome extends Omit<SavedOutcome, "results"> {
@@ -46,6 +49,8 @@ export interface SettingOutcome extends Omit<SavedOutcome, "results"> {
   readonly folder: string;
   /** Whether a signal cancelled some of the runs, or changed code stopped the runs or the trace. */
   readonly isInterrupted: boolean;
+  /** Whether the runs may have imported two versions of a file. */
+  readonly hasEditedImport: boolean;
   /** The number of saved runs that were simulated again, which do not count as reused. */
   readonly repeated: number;
   readonly recorded: RecordedUnits;

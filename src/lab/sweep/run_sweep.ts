@@ -202,6 +202,7 @@ class Sweep implements AsyncDisposable {
       setting,
       folder: writer.path,
       isInterrupted: stop === "edit" || (stop !== undefined && results.length < seeds.length),
+      hasEditedImport: this.#guard.hasEditedImport(setting),
       repeated: savedRuns - (outcome.verdict.reused ?? 0),
       recorded: listRecorded(results),
       hasStoppedRun: results.some(stoppedEarly),

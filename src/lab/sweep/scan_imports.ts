@@ -47,10 +47,11 @@ export function scanImports(text: string): ScannedImports {
   const isRelative = (match: RegExpExecArray): boolean => /^\.\.?\//.test(match[1]!);
   const declarations = [...text.matchAll(STATIC_IMPORT)];
   const calls = [...text.matchAll(DYNAMIC_IMPORT)];
+  const inert = [...declarations, ...calls].filter((match) => !isCode(match));
   return {
     staticImports: listSpecifiers(declarations.filter(isCode)),
-    inertImports: listSpecifiers(declarations.filter((one) => !isCode(one) && isRelative(one))),
-    dynamicImports: listSpecifiers(calls.filter((call) => isCode(call) || isRelative(call))),
+    inertImports: listSpecifiers(inert.filter(isRelative)),
+    dynamicImports: listSpecifiers(calls.filter(isCode)),
     namedScripts: listSpecifiers([...text.replace(STATIC_IMPORT, "").matchAll(SCRIPT_PATH)]),
     hasComputedImport: [...code.matchAll(IMPORT_CALL)].some(({ index }) =>
       !calls.some((call) => call.index === index)

@@ -143,7 +143,7 @@ test("a live sweep stops when its new threads load an edited policy", async () =
 test("a changed script that troupe has not loaded prevents reuse, but stops nothing", async () => {
   const uses = [
     'export const output = "part.mjs";',
-    'export const load = () => import("./part.mjs");',
+    `export const page = '<script>import("./part.mjs")</script>';`,
     "export const load = (name) => import(name);",
   ];
   for (const use of uses) {
@@ -157,6 +157,20 @@ test("a changed script that troupe has not loaded prevents reuse, but stops noth
     await dir.write("part.mjs", FILES["part.mjs"]);
     assert.match((await troupe(dir, `${sweep} --reuse`)).stdout, /^Reused 0 of 3/m, use);
   }
+});
+
+test("a sweep finishes after an edit of the target of an import(), but is inconclusive", async () => {
+  await using dir = await createProject({
+    "imported.mjs": 'export default 0; export const load = () => import("./lazy.mjs");',
+    "lazy.mjs": 'import "./rule.mjs";',
+    "rule.mjs": "",
+  });
+  const sweep = "run s.yaml --runs 3 --jobs 1 --no-trace";
+  const ran = await troupe(dir, sweep, () => writeFileSync(join(dir.path, "rule.mjs"), "// edit"));
+  assert.deepEqual([ran.code, ran.runs], [3, 3]);
+  assert.match(ran.stderr, /rule\.mjs changed during the run\. .* the sweep is inconclusive/);
+  await dir.write("rule.mjs", "");
+  assert.match((await troupe(dir, `${sweep} --reuse`)).stdout, /^Reused 0 of 3/m);
 });
 
 test("a run that loads no module checks no imported file", async (t) => {
