@@ -21,7 +21,7 @@ interface ThreadView {
   findCell(id: ActorId): ActorCell | undefined;
   /** Returns up to `limit` pending asks of the actor `by`, oldest first. */
   listAsks(by: ActorId, limit: number): readonly PendingAsk[];
-  /** Returns how many of the `limit` oldest pending asks have long been waiting for the same actor. */
+  /** Returns how many of the `limit` following asks have long been waiting for the same actor. */
   countWaiting(limit: number): number;
 }
 

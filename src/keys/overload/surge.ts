@@ -10,10 +10,6 @@ const MAX_TIMEOUT_MS = 10_000;
 const MIN_DURATION_MS = 1_500;
 /** The backlog must exceed the timeout by this factor, because work is faster after a burst. */
 const SAFETY_FACTOR = 1.5;
-/** A rejection is no evidence of overload, so after this time, a trial admits all calls again. */
-const TRIAL_INTERVAL_MS = 30_000;
-/** Replaces the safety factor in a trial, which must end before calls time out again. */
-const TRIAL_FACTOR = 0.5;
 /** With less progress for each added call, the child is stalled. */
 const MIN_PROGRESS = 1 / 30;
 const HOPELESS_SAMPLES = 3;
@@ -24,16 +20,13 @@ const BUSY_ROUTER_CALLS = 1_024;
 export class Surge {
   readonly #countOpen: () => number;
   readonly #interleaving: readonly string[];
+  readonly #beganAt: number;
   readonly #openByKey = new Map<string, number>();
-  /** The beginning of the surge, or of its latest trial. */
-  #beganAt: number;
-  #factor = SAFETY_FACTOR;
   #allowed: number;
   #timeout = 0;
   #served = 0;
   #sampled: { readonly at: number; readonly excess: number };
   #hopelessSamples = 0;
-  #confirmedAt = 0;
   #shedAt = 0;
 
   constructor(countOpen: () => number, interleaving: readonly string[], now: number) {
@@ -77,23 +70,15 @@ export class Surge {
     const growth = excess - before.excess;
     this.#sampled = { at: now, excess };
     this.#served = 0;
-    if (this.#isOverload && now - this.#confirmedAt >= TRIAL_INTERVAL_MS) this.#beginTrial(now);
     if (this.#isOverload) return now - this.#shedAt < RECOVERY_MS;
     if (now - this.#beganAt < MIN_DURATION_MS) return true;
     const isStalled = unrouted < BUSY_ROUTER_CALLS && served < growth * MIN_PROGRESS;
     if (growth > 0 && !isStalled && this.#timeout > 0) {
-      const isHopeless = excess * (now - before.at) / served > this.#factor * this.#timeout;
+      const isHopeless = excess * (now - before.at) / served > SAFETY_FACTOR * this.#timeout;
       this.#hopelessSamples = Math.max(0, this.#hopelessSamples + (isHopeless ? 1 : -1));
     }
-    this.#confirmedAt = now;
     this.#shedAt = now;
     return excess > 0;
-  }
-
-  #beginTrial(now: number): void {
-    this.#beganAt = now;
-    this.#factor = TRIAL_FACTOR;
-    this.#hopelessSamples = 0;
   }
 
   /** Whether a queued call must give way, while the backlog from before the limit remains. */

@@ -102,20 +102,6 @@ it("a surge that can finish in time is not shed", async () => {
   assert.deepEqual(await app.load(30, 100, wave), { ok: 30 });
 });
 
-it("a surge's limit ends although the normal load keeps exceeding it", async () => {
-  await using app = await open({});
-  for (let step = 0; step < 28; step++) {
-    for (let n = 0; n < 300; n++) app.job().ask.work(5).catch(() => {});
-    await app.world.advance(100);
-  }
-  const rejected = [];
-  for (let wave = 0; wave < 9; wave++) {
-    await app.world.advance(4_000);
-    rejected.push((await app.load(2_500, 0, () => app.job("other").ask.note()))["overloaded no"]);
-  }
-  assert.ok(rejected[1] > 0 && rejected.at(-1) === undefined, `${rejected}`);
-});
-
 it("parallel calls to a key are served again after a slow period", async () => {
   await using app = await open({});
   const waves = [];
