@@ -13,18 +13,17 @@ export interface Floors {
   readonly replyMs: number;
   /** How long a query waits for a sign of life. */
   readonly queryMs: number;
-  /** How long a download waits for a sign of life if it has no other holder. */
-  readonly lastHolderMs: number;
 }
 
 /** How long a download waits for a sign of life before it drops one of several holders. */
 export const HOLDER_TIMEOUT_MS = 3_000;
+/** The same for the only holder, without which the download fails. */
+export const LAST_HOLDER_TIMEOUT_MS = 30_000;
 
 export const LOCAL_FLOORS: Floors = {
   probeMs: 100,
   replyMs: 300,
   queryMs: QUERY_TIMEOUT_MS,
-  lastHolderMs: 30_000,
 };
 
 /** On a slow line, a probe can overtake a large reply until the reply's first bytes arrive. */
@@ -32,7 +31,6 @@ export const REMOTE_FLOORS: Floors = {
   probeMs: 1_500,
   replyMs: 1_000,
   queryMs: QUERY_TIMEOUT_MS + HOLDER_TIMEOUT_MS,
-  lastHolderMs: HOLDER_TIMEOUT_MS,
 };
 
 /** A reply is late after this multiple of the time that the last one took. */

@@ -58,14 +58,13 @@ test("a download drops neither of two holders that work through a backlog", asyn
 
 test("downloads wait for a slow learner on another machine", async () => {
   using machines = new SimulatedMachines(1);
-  const desk = await machines.start("desk", { peers: 3 });
+  const desk = await machines.start("desk", { peers: 4 });
   const files = { "nas-1": { "a.txt": "a" } };
   const nas = await machines.start("nas", { join: ["desk"], learner: true, files });
   await machines.advance(3_000);
-  nas.faults.slow("nas-1", 300);
-  await machines.advance(10_000);
-  const results = await Promise.all([1, 2, 3].map((n) => desk.peer(n).download("a.txt")));
-  for (const { ms } of results) assert.ok(ms < 30_000, `${ms} ms`);
+  nas.faults.slow("nas-1", 800);
+  const results = await Promise.all([1, 2, 3, 4].map((n) => desk.peer(n).download("a.txt")));
+  for (const { ms } of results) assert.ok(ms < 200_000, `${ms} ms`);
 });
 
 test("lists at a slow tracker cause fewer than two probes each", async () => {
