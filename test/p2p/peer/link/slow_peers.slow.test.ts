@@ -93,6 +93,21 @@ test("searches wait for a tracker that needs half a minute for its backlog", asy
   assert.equal(cluster.count("find"), 300);
 });
 
+test("a query is not repeated while a tracker without a lease holds it", async () => {
+  await using cluster = await start(3, { voters: 3 });
+  const { tracker } = await cluster.tracker();
+  const followers = cluster.peers.filter((id) => id !== tracker);
+  // After this stall, the tracker's lag lets it keep its role without acknowledgments.
+  for (const peer of cluster.peers) cluster.faults.pause(peer).after(1_000);
+  const loss = cluster.faults.link(followers, [tracker], { only: ["heartbeat_reply"], loss: 1 });
+  await cluster.time.sleep(1_010);
+  const search = cluster.peer(followers[0]!).search("a.txt");
+  await cluster.time.sleep(300);
+  assert.deepEqual([cluster.count("find"), cluster.count("probe") > 0], [1, true]);
+  await loss.undo();
+  assert.equal((await search).length, 1);
+});
+
 test("search() times out after 15 s if its peer is paused", async () => {
   await using cluster = await start(2);
   const [fault, startedAt] = [cluster.faults.pause(2), cluster.time.now()];
