@@ -2,6 +2,7 @@
 
 import { InvalidOptionError } from "../../actors/mod.ts";
 import type { CheckResult } from "../results/run_result.ts";
+import { parseDuration } from "../scenario/quantities.ts";
 import { parseLimit } from "../scenario/thresholds.ts";
 
 /** An assertion on a number, created by {@linkcode Controls.expect}. */
@@ -37,12 +38,17 @@ export class Expectation {
     this.#recordCheck("==", expected, (value, other) => value === other);
   }
 
+  /** A label such as `downloads` can describe a time, so a lowercase `m` always means minutes. */
+  #parseLimit(text: string): number | undefined {
+    return /m\s*$/.test(text) ? parseDuration(text) : parseLimit(this.#what, text);
+  }
+
   #recordCheck(
     op: string,
     given: string | number,
     holds: (value: number, limit: number) => boolean,
   ): void {
-    const limit = typeof given === "string" ? parseLimit(this.#what, given) : given;
+    const limit = typeof given === "string" ? this.#parseLimit(given) : given;
     if (limit === undefined) {
       throw new InvalidOptionError("limit", given, "a number, or a limit such as 2s, 1MiB or 10%");
     }

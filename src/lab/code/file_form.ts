@@ -29,7 +29,10 @@ const NESTED_ALIASES: Readonly<Record<string, Aliases>> = {
 const RUN_OPTIONS = ["seed", "onEvent", "traceMessages"];
 
 /** A program may compute these values, and the run rounds them. */
-const ROUNDED_KEYS = ["size", "count", "files", "per-peer"];
+const ROUNDED_KEYS = ["size", "count", "files", "per-peer", "holders"];
+
+/** A program may compute 0 for these values, which must be positive in a file. */
+const ZERO_KEYS = ["holders", "weight"];
 
 interface SplitCluster {
   readonly ofFile: Values;
@@ -104,11 +107,14 @@ export function toWorkEntry(work: string, given: Values): Values {
 
 /**
  * Replaces the valid numbers that a file cannot contain, so that the schema of files accepts them:
- * ranges as objects, `Infinity`, and sizes and counts with a fraction.
+ * ranges as objects, `Infinity`, sizes and counts with a fraction, and some zeros.
  */
 export function toCheckable(value: unknown, key: string = ""): unknown {
   if (value === Infinity) return Number.MAX_SAFE_INTEGER;
-  if (typeof value === "number") return ROUNDED_KEYS.includes(key) ? Math.floor(value) : value;
+  if (typeof value === "number") {
+    const rounded = ROUNDED_KEYS.includes(key) ? Math.floor(value) : value;
+    return rounded === 0 && ZERO_KEYS.includes(key) ? 1 : rounded;
+  }
   if (Array.isArray(value)) return value.map((item) => toCheckable(item));
   if (!isRecord(value)) return value;
   const { min, max, ...rest } = value;

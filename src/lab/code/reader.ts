@@ -13,7 +13,7 @@ import { defaultTargetOf } from "../scenario/work_keys.ts";
 import { isRecord, splitCluster, toCheckable, toFaultEntry, toWorkEntry } from "./file_form.ts";
 
 /** A program decides when its run ends, so no fault or arrival is too late. */
-const ENDLESS_MS = Number.MAX_SAFE_INTEGER;
+const ENDLESS_MS = Infinity;
 
 const TRIGGER_KEYS = ["at", "when", "from", "until"];
 
@@ -62,6 +62,15 @@ export class ProgramReader {
   readWork(word: string, given: Values): Untimed<PlannedWork> {
     const call = `c.do(${JSON.stringify(word)})`;
     const entry = toWorkEntry(word, dropTrigger(call, given));
+    const { arrivals, ...rest } = entry;
+    if (arrivals === undefined || word === "download") return this.#readWorkEntry(call, entry);
+    // A file has `arrivals` only for downloads, but a program can set it for any action.
+    const work = this.#readWorkEntry(call, rest);
+    const timing = this.#readWorkEntry(call, { do: "download", who: entry["who"], arrivals });
+    return { ...work, ...timing, work: work.work, with: { ...work.with, ...timing.with } };
+  }
+
+  #readWorkEntry(call: string, entry: Values): Untimed<PlannedWork> {
     const { file, unknown, invalid } = checkSchema({ work: [{ ...entry, at: 0 }] });
     if (invalid.length > 0) throw toOptionError(call, invalid[0]!);
     warn(call, [...unknown, ...findEntryMistakes({ ...file, cluster: this.#cluster })]);

@@ -112,3 +112,24 @@ test("expect() reads a limit as a threshold of a file does", async () => {
   const limits = checks.slice(0, 6).map(({ verdict, limit }) => verdict === "pass" && limit);
   assert.deepEqual(limits, [2_000_000, 120_000, 1_024, 0.1, 0.3, 2_000]);
 });
+
+test("expect() reads m as minutes, even if its label is the name of a count", async () => {
+  const { checks } = await run({ peers: 1 }, (c) => c.expect(90_000, "downloads").below("1m"));
+  assert.deepEqual([checks[0]!.verdict, checks[0]!.limit], ["fail", 60_000]);
+});
+
+test("arrivals spread an action that is not a download", async () => {
+  const times: number[] = [];
+  const program = scenario("program", async (c) => {
+    await c.start({ peers: 2 });
+    c.do("search", "all", { query: "*", arrivals: { interval: 100 } });
+    await c.sleep(300);
+  });
+  const { result } = await program.run({
+    seed: 1,
+    mode: "sim",
+    onLine: ({ kind, t }) => void (kind === "lab.arrival" && times.push(t)),
+  });
+  assert.equal(result.stats.samples!["search.time"]!.values.length, 2);
+  assert.equal(Math.round(times[1]! - times[0]!), 100);
+});

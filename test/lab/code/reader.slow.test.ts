@@ -174,6 +174,13 @@ test("a program keeps the values that a file cannot express", async () => {
     }
     const idle = readAsProgram("faults", { do: "disk", with: { full: false } });
     assert.deepEqual(idle["with"], { slow: 0 });
+    for (const holders of [0, 5 / 2]) {
+      const files = { perPeer: 1, size: 1, holders };
+      assert.deepEqual(readAsProgram("cluster", { files })["cluster"], { files });
+    }
+    const mix = [{ verb: "crash", weight: 0 }, { verb: "pause", weight: 1 }];
+    assert.deepEqual(readAsProgram("faults", { do: "nemesis", with: { mix } })["with"], { mix });
+    assert.equal(readAsProgram("faults", { do: "pause", for: Infinity })["for"], Infinity);
   });
   assert.deepEqual(warnings, []);
 });
