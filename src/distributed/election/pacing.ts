@@ -11,11 +11,15 @@ import type { Heartbeat, HeartbeatReply } from "./wire.ts";
 /** Keeps heartbeats small on an overloaded machine, where every follower lags. */
 const MAX_LISTED_PEERS = 4;
 
+const BEFORE_TERM = { reportedAt: NEVER, seq: 0, sentAt: NEVER } as const;
+
 /** A follower whose last reply reported lag. */
 export interface LaggingPeer {
   readonly peer: PeerId;
   /** The reported lag, in milliseconds. */
   readonly lag: number;
+  /** When that reply arrived, or `NEVER` if a former tracker received it. */
+  readonly reportedAt: number;
   /** The last heartbeat round that was sent to the peer. */
   readonly seq: number;
   /** When that round was sent, or `NEVER` once the peer has acknowledged it. */
@@ -29,7 +33,8 @@ export function recordLag(s: DraftState, peer: PeerId, reply: HeartbeatReply, no
   if (reply.lag === undefined) return;
   const { seq, sentAt } = known ?? { seq: s.seq, sentAt: now };
   const { lag } = reply;
-  s.lagging = [...s.lagging, { peer, lag, seq, sentAt: reply.seq >= seq ? NEVER : sentAt }];
+  const entry = { peer, lag, reportedAt: now, seq, sentAt: reply.seq >= seq ? NEVER : sentAt };
+  s.lagging = [...s.lagging, entry];
 }
 
 /**
@@ -45,13 +50,13 @@ export function withSlowPeers({ lagging }: State, message: Heartbeat): Heartbeat
 /** Lets a follower remember the slow peers of a heartbeat, in case it becomes the tracker. */
 export function rememberSlowPeers(s: DraftState, { slow }: Heartbeat): void {
   if (slow === undefined && s.lagging.length === 0) return;
-  s.lagging = (slow ?? []).map(({ peer, lag }) => ({ peer, lag, seq: 0, sentAt: NEVER }));
+  s.lagging = (slow ?? []).map(({ peer, lag }) => ({ peer, lag, ...BEFORE_TERM }));
 }
 
 /** Prepares the pacing for a new term, in which no follower owes a reply yet. */
 export function restartPacing(s: DraftState): void {
   endPacing(s, s.settings.peerId);
-  s.lagging = s.lagging.map((each) => ({ ...each, seq: 0, sentAt: NEVER }));
+  s.lagging = s.lagging.map((each) => ({ ...each, ...BEFORE_TERM }));
 }
 
 /** Lets `peer` receive every heartbeat again, until it reports lag. */

@@ -2,7 +2,7 @@
 // docs/election.md). A successor would inherit the same load, and the announcements of all peers
 // too. These rules never extend the lease.
 
-import { isVoter } from "../config.ts";
+import { isVoter, quorumOf } from "../config.ts";
 import { type Draft, emit, sendHeartbeat } from "../draft.ts";
 import { isServing, leaseUntil } from "../lease.ts";
 import { heartbeat } from "../messages.ts";
@@ -14,10 +14,24 @@ import { NEVER, stallAllowance } from "../timers.ts";
  * that needs longer is too slow for its role, and makes way for another peer.
  */
 const MAX_TIMEOUTS_WITHOUT_LEASE = 8;
+/** The same limit while a quorum lags. A successor would be as slow, and its election adds load. */
+const MAX_TIMEOUTS_WITH_SLOW_QUORUM = 80;
+
+/** Returns until when the replies of a lagging quorum excuse the tracker, or `NEVER`. */
+function slowQuorumUntil({ settings, config, lagging, servedAt }: State): number {
+  const othersNeeded = quorumOf(settings, config) - 1;
+  if (lagging.length < othersNeeded) return NEVER;
+  const times = lagging.filter(({ peer }) => isVoter(config, peer)).map((each) => each.reportedAt);
+  const reportedAt = times.sort((a, b) => b - a)[othersNeeded - 1] ?? NEVER;
+  return Math.min(
+    reportedAt + MAX_TIMEOUTS_WITHOUT_LEASE * settings.timeoutMin,
+    servedAt + MAX_TIMEOUTS_WITH_SLOW_QUORUM * settings.timeoutMin,
+  );
+}
 
 function mayCatchUp(state: State, now: number): boolean {
   const limit = MAX_TIMEOUTS_WITHOUT_LEASE * state.settings.timeoutMin;
-  return isServing(state, now) || now < state.servedAt + limit;
+  return isServing(state, now) || now < state.servedAt + limit || now < slowQuorumUntil(state);
 }
 
 /**
@@ -27,7 +41,7 @@ function mayCatchUp(state: State, now: number): boolean {
 export function excusedUntil(state: State): number {
   const voters = state.lagging.filter(({ peer }) => isVoter(state.config, peer));
   const lag = state.lag + Math.max(0, ...voters.map(({ lag }) => lag));
-  return leaseUntil(state) + stallAllowance(state.settings, lag);
+  return Math.max(leaseUntil(state) + stallAllowance(state.settings, lag), slowQuorumUntil(state));
 }
 
 /** Returns whether the tracker may keep its role without a lease. */

@@ -91,7 +91,9 @@ describe("a tracker whose lag stays the same", () => {
 describe("a tracker whose voters lag", () => {
   it("waits for their replies for as long as they have reported, but not for a learner's", () => {
     const rolesAfter = (from: string): string[] => {
-      const tracker = servingTracker();
+      const tracker = bootedPeer("a", [...ABC, "e", "f"]);
+      makeTracker(tracker, ["b", "c"]);
+      for (const voter of ["b", "c"]) receive(tracker, voter, { kind: "HB_R", epoch: 1 });
       receive(tracker, from, { kind: "HB_R", epoch: 1, lag: 300 });
       return [400, 100].map((ms) => {
         tracker.now += ms;
@@ -101,6 +103,23 @@ describe("a tracker whose voters lag", () => {
     };
     assert.deepEqual(rolesAfter("b"), ["tracker", "follower"]);
     assert.equal(rolesAfter("d")[0], "follower");
+  });
+
+  it("keeps its role for 80 minimum timeouts while a lagging quorum keeps replying", () => {
+    const timeInRole = (repliesForMs: number): number => {
+      const tracker = servingTracker();
+      const from = tracker.now;
+      while (tracker.state.role === "tracker" && tracker.now < from + 60_000) {
+        tracker.now += 200;
+        const reply = { kind: "HB_R", epoch: 1, seq: 1, lag: 75 } as const;
+        if (tracker.now - from <= repliesForMs) receive(tracker, "b", reply);
+        timeOut(tracker);
+        assert.ok(!isServing(tracker.state, tracker.now));
+      }
+      return tracker.now - from;
+    };
+    assert.equal(timeInRole(Infinity), 80 * 150);
+    assert.equal(timeInRole(1_000), 1_000 + 8 * 150);
   });
 });
 
