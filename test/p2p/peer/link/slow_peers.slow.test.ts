@@ -140,6 +140,16 @@ test("search() and tracker() outlast a failover with long timers", async () => {
   assert.equal(files.length, 1);
 });
 
+test("a search outlasts an outage of eight seconds if its own peer lags", async () => {
+  await using cluster = await start(3, { voters: 3 });
+  for (const peer of [1, 3]) await cluster.stop(peer);
+  cluster.faults.slow(2, 60);
+  const search = cluster.peer(2).search("file");
+  await cluster.time.sleep(8_000);
+  for (const peer of [1, 3]) await cluster.restart(peer);
+  assert.deepEqual(await search, []);
+});
+
 test("peers that search during a failover probe only a few of the missing peers", async () => {
   await using cluster = await start(30, { voters: 3 });
   const searchers = cluster.peers.slice(3);
