@@ -2,6 +2,7 @@
 // the first timeouts, because that many timeouts would leave the thread no time for anything else.
 
 import { RECOVERY_MS } from "./congestion.ts";
+import { SurgeTrials } from "./surge_trials.ts";
 
 /** A surge is a period in which a child's open messages pile up. It begins at this number. */
 export const SURGE_MESSAGES = 2_048;
@@ -28,6 +29,7 @@ export class Surge {
   #sampled: { readonly at: number; readonly excess: number };
   #hopelessSamples = 0;
   #shedAt = 0;
+  #trials: SurgeTrials | undefined;
 
   constructor(countOpen: () => number, interleaving: readonly string[], now: number) {
     this.#interleaving = interleaving;
@@ -39,6 +41,10 @@ export class Surge {
 
   get #isOverload(): boolean {
     return this.#hopelessSamples >= HOPELESS_SAMPLES;
+  }
+
+  get #limit(): number {
+    return this.#allowed * (this.#trials?.factor ?? 1);
   }
 
   /** A call that may be meant to wait, such as a long poll, is neither counted nor shed. */
@@ -70,7 +76,12 @@ export class Surge {
     const growth = excess - before.excess;
     this.#sampled = { at: now, excess };
     this.#served = 0;
-    if (this.#isOverload) return now - this.#shedAt < RECOVERY_MS;
+    if (this.#isOverload) {
+      const isBusy = this.#shedAt === before.at || this.#countOpen() > this.#limit / 2;
+      this.#trials ??= new SurgeTrials(before.at);
+      this.#trials.sample(now, served, isBusy);
+      return now - this.#shedAt < RECOVERY_MS;
+    }
     if (now - this.#beganAt < MIN_DURATION_MS) return true;
     const isStalled = unrouted < BUSY_ROUTER_CALLS && served < growth * MIN_PROGRESS;
     if (growth > 0 && !isStalled && this.#timeout > 0) {
@@ -84,11 +95,11 @@ export class Surge {
   /** Whether a queued call must give way, while the backlog from before the limit remains. */
   isTooLate(leftMs: number): boolean {
     return this.#isOverload && leftMs < this.#timeout / 2 &&
-      this.#countOpen() > this.#allowed + SURGE_MESSAGES;
+      this.#countOpen() > this.#limit + SURGE_MESSAGES;
   }
 
   sheds(key: string, method: string, timeout: number, unrouted: number): boolean {
-    if (!this.#isOverload || this.#mayWait(method, timeout) || this.#countOpen() <= this.#allowed) {
+    if (!this.#isOverload || this.#mayWait(method, timeout) || this.#countOpen() <= this.#limit) {
       return false;
     }
     const isShed = unrouted >= BUSY_ROUTER_CALLS ||

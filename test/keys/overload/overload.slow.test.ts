@@ -96,6 +96,20 @@ it("a hopeless surge is shed before the first timeout, and spares other keys", a
   await app.job("other").ask.note();
 });
 
+it("a surge's limit ends although waves of the normal load exceed it", async () => {
+  await using app = await open({});
+  for (let step = 0; step < 28; step++) {
+    for (let n = 0; n < 300; n++) app.job().ask.work(5).catch(() => {});
+    await app.world.advance(100);
+  }
+  const rejected = [];
+  for (let wave = 0; wave < 5; wave++) {
+    await app.world.advance(4_000);
+    rejected.push((await app.load(2_500, 0, () => app.job("other").ask.note()))["overloaded no"]);
+  }
+  assert.ok(rejected[1] > 0 && rejected.at(-1) === undefined, `${rejected}`);
+});
+
 it("a surge that can finish in time is not shed", async () => {
   await using app = await open({});
   const wave = () => Promise.all(Array.from({ length: 250 }, () => app.job().ask.work(1)));
