@@ -2,23 +2,32 @@
 //
 // A change through a registry other than `ctx.registry` stops the key at once. That interrupts the
 // work that awaits the change, so the work runs again. The change cannot simply be rejected, because
-// work whose update changes nothing the second time does finish.
+// work does finish if its next run changes nothing, or continues with another step.
 
 import { ALARM_METHOD } from "../../actors/key_protocol/storage.ts";
 import { ASYNC_CONTEXTS } from "../../actors/runtime/core/platform.ts";
 import { RunRequest } from "../jobs/job_run.ts";
+import { encodeValue } from "../keeper/stored_keys.ts";
 import type { DurableKey } from "../state/durable_key.ts";
 import type { RepairRoute } from "../state/own_repairs.ts";
 import type { SavedData } from "../state/saved_data.ts";
 import { Transaction } from "../state/transaction.ts";
 
 /** A change that `storedKeys()` makes. */
-interface Change {
+export interface Change {
+  /** The function of an `update()`, or else the name of the operation. */
+  readonly action: unknown;
+  /** Set if the operation writes the value. Computes the new value from the stored value. */
+  readonly apply?: (value: never) => unknown;
+}
+
+/** The key that a change is for. */
+interface Target {
   /** The name of the `keyed()` child. */
   readonly name: string;
   readonly key: string;
-  /** The function of an `update()`, or else the name of the operation. */
-  readonly action: unknown;
+  /** Returns the stored value as JSON. */
+  readValue(): Promise<string | undefined>;
 }
 
 /** One run of work that runs again if a stop interrupts it. */
@@ -32,9 +41,11 @@ interface Run {
 }
 
 const MAX_REMEMBERED_CHANGES = 10_000;
+/** A change that stores another value in each run, such as the time, is stopped after this many. */
+const MAX_STEPS = 10;
 
-/** For each node, the changes that are in progress or have interrupted their work, oldest first. */
-const REMEMBERED_CHANGES = new WeakMap<object, Set<string>>();
+/** For each node, how often each change has interrupted its work or is about to, oldest first. */
+const REMEMBERED_CHANGES = new WeakMap<object, Map<string, number>>();
 /** The number of changes to its own key that each run has begun. */
 const CHANGE_COUNTS = new WeakMap<object, number>();
 
@@ -43,10 +54,12 @@ const CHANGE_COUNTS = new WeakMap<object, number>();
  * interrupted itself, the rules of `ctx.registry` apply instead, so it is not interrupted again.
  */
 export async function changeAsCallingWork<R>(
-  { name, key, action }: Change,
+  target: Target,
+  change: Change,
   route: RepairRoute,
   operation: (route: RepairRoute) => Promise<R>,
 ): Promise<R> {
+  const { name, key } = target;
   const run = findCallingRun();
   if (run?.saved.cell.key?.keyed !== name || run.saved.home.key !== key) {
     return await operation(route);
@@ -55,22 +68,48 @@ export async function changeAsCallingWork<R>(
   const position = CHANGE_COUNTS.get(run.scope) ?? 0;
   CHANGE_COUNTS.set(run.scope, position + 1);
   // Work can make several changes, each of which interrupts one run.
-  const id = `${name}/${key} ${run.id} ${position} ${String(action)}`;
-  const remembered = REMEMBERED_CHANGES.get(node) ?? new Set();
+  const id = `${name}/${key} ${run.id} ${position} ${String(change.action)}`;
+  const remembered = REMEMBERED_CHANGES.get(node) ?? new Map<string, number>();
   REMEMBERED_CHANGES.set(node, remembered);
-  if (remembered.has(id)) {
+  const steps = remembered.get(id) ?? 0;
+  if (steps > 0 && !await isFurtherStep(target, change, MAX_STEPS - steps)) {
     return await (cell.key!.durability as DurableKey).ownRepairs.run(operation);
   }
   // The next run can begin before the operation has settled.
-  remembered.add(id);
+  remembered.set(id, steps + 1);
   if (remembered.size > MAX_REMEMBERED_CHANGES) {
-    remembered.delete(remembered.values().next().value!);
+    remembered.delete(remembered.keys().next().value!);
   }
   try {
     return await operation(route);
   } finally {
-    if (!run.isInterrupted()) remembered.delete(id);
+    if (steps === 0 && !run.isInterrupted()) remembered.delete(id);
   }
+}
+
+/**
+ * Distinguishes a further step from a repetition, which can have the same position and function if
+ * the work skips its finished steps. A step changes the value, but at most `maxSteps` times.
+ */
+async function isFurtherStep(
+  { readValue }: Target,
+  { apply }: Change,
+  maxSteps: number,
+): Promise<boolean> {
+  if (apply === undefined) return false;
+  let json = await readValue();
+  for (let steps = 0; json !== undefined && steps <= maxSteps; steps++) {
+    const value = JSON.parse(json);
+    const unchanged = JSON.stringify(value);
+    try {
+      json = encodeValue(await apply(value as never));
+    } catch {
+      // A step may reject its own result. An error for the stored value recurs in the operation.
+      return steps <= 1;
+    }
+    if (json === unchanged) return steps > 0;
+  }
+  return false;
 }
 
 /** Called after the value of the key with the actor name `target` has been set. */

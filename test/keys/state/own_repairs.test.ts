@@ -153,7 +153,7 @@ describe("a job that updates a key through the system's registry", () => {
 });
 
 describe("work that awaits a change to its own key through the system's registry", () => {
-  /** Lets a key with the value 1 call `change` from `caller`, and lets a minute pass. */
+  /** Lets a key with the value 1 call `change` from `caller`, and lets two minutes pass. */
   async function interruptItself(storage, caller, change) {
     let finished = 0;
     const start = actor(async (ctx, key) => {
@@ -182,7 +182,7 @@ describe("work that awaits a change to its own key through the system's registry
     const { ask } = world.registry.via(users, "a");
     await ask.create();
     await ask[caller]();
-    await world.advance(60_000);
+    await world.advance(120_000);
     return { value: (await keys.get("a")).value, finished };
   }
 
@@ -206,4 +206,31 @@ describe("work that awaits a change to its own key through the system's registry
       });
     }
   }
+
+  const storage = STORAGES.SQLite;
+  const STEPS = {
+    "set()": (keys, step) => keys.set("a", step),
+    "update()": (keys, step) => keys.update("a", () => step),
+    "a limited increment": (keys) => keys.update("a", (value) => Math.min(value + 1, 4)),
+  };
+
+  for (const caller of ["job", "alarm"]) {
+    for (const [how, save] of Object.entries(STEPS)) {
+      costly.test(`finishes its ${caller} that saves each step with ${how}`, async () => {
+        const outcome = await interruptItself(storage, caller, async (keys, ctx) => {
+          const { value: done } = await keys.get("a");
+          for (let step = done + 1; step <= 4; step++) {
+            await save(keys, step);
+            await ctx.sleep(1);
+          }
+        });
+        assert.deepEqual(outcome, { value: 4, finished: 1 });
+      });
+    }
+  }
+
+  costly.test("stops a set() that stores another value in each run", async () => {
+    const change = async (keys) => await keys.set("a", (await keys.get("a")).value + 1);
+    assert.equal((await interruptItself(storage, "alarm", change)).value, 11);
+  });
 });
