@@ -103,6 +103,17 @@ describe("an overloaded pool", () => {
     });
   }
 
+  it("skips nothing because of an impatient task behind older tasks", async (t) => {
+    const { world, pool } = await archive(t, { size: 1 });
+    const fetch = (timeout) => pool.with({ timeout }).ask.fetch(30);
+    const patient = Array.from({ length: 5 }, () => fetch(5_000));
+    const impatient = assert.rejects(fetch(10), { code: "timeout" });
+    await world.advance(20);
+    patient.push(...Array.from({ length: 20 }, () => fetch(5_000)));
+    // This task is just in time after 25 others.
+    await Promise.all([...patient, impatient, fetch(790), fetch(5_000)]);
+  });
+
   it("rejects its skipped tasks when it stops", async (t) => {
     const { world, pool } = await archive(t, { size: 1 });
     let pending = 0;
