@@ -62,11 +62,13 @@ test("a failed search or download names the overload of the machine, and a profi
   const peer = cluster.peer(1);
   await assert.rejects(peer.search("a"), (error) => !/this machine/.test(error.message));
   const requests = Promise.allSettled([peer.search("a"), peer.download("a")]);
-  await cluster.time.sleep(100);
-  // Both peers stall until shortly before the requests time out.
-  const pauses = [1, 2].map((id) => cluster.faults.pause(id));
-  await cluster.time.sleep(4_800);
-  for (const pause of pauses) await pause.undo();
+  // Both peers stall until shortly before the requests time out, which their lag postpones.
+  for (let stall = 0; stall < 3; stall++) {
+    await cluster.time.sleep(100);
+    const pauses = [1, 2].map((id) => cluster.faults.pause(id));
+    await cluster.time.sleep(4_880);
+    for (const pause of pauses) await pause.undo();
+  }
   for (const { reason } of await cluster.time.wait("the requests", requests)) {
     assert.equal(reason.code, "no_tracker");
     assert.match(reason.message, /ms late .* this machine may be overloaded\. .*profile: "crowd"/);
