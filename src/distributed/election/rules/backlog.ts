@@ -17,12 +17,15 @@ const MAX_TIMEOUTS_WITHOUT_LEASE = 8;
 /** The same limit while a quorum lags. A successor would be as slow, and its election adds load. */
 const MAX_TIMEOUTS_WITH_SLOW_QUORUM = 80;
 
-/** Returns until when the replies of a lagging quorum excuse the tracker, or `NEVER`. */
+/**
+ * Returns until when the replies of a lagging quorum excuse the tracker, or `NEVER`. The tracker is
+ * not part of that quorum, or one slow voter of three would keep a slow tracker in its role.
+ */
 function slowQuorumUntil({ settings, config, lagging, servedAt }: State): number {
-  const othersNeeded = quorumOf(settings, config) - 1;
-  if (lagging.length < othersNeeded) return NEVER;
+  const quorum = quorumOf(settings, config);
+  if (lagging.length < quorum) return NEVER;
   const times = lagging.filter(({ peer }) => isVoter(config, peer)).map((each) => each.reportedAt);
-  const reportedAt = times.sort((a, b) => b - a)[othersNeeded - 1] ?? NEVER;
+  const reportedAt = times.sort((a, b) => b - a)[quorum - 1] ?? NEVER;
   return Math.min(
     reportedAt + MAX_TIMEOUTS_WITHOUT_LEASE * settings.timeoutMin,
     servedAt + MAX_TIMEOUTS_WITH_SLOW_QUORUM * settings.timeoutMin,

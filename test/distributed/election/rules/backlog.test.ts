@@ -106,13 +106,15 @@ describe("a tracker whose voters lag", () => {
   });
 
   it("keeps its role for 80 minimum timeouts while a lagging quorum keeps replying", () => {
-    const timeInRole = (repliesForMs: number): number => {
+    const timeInRole = (repliesForMs: number, voters = ["b", "c"]): number => {
       const tracker = servingTracker();
       const from = tracker.now;
       while (tracker.state.role === "tracker" && tracker.now < from + 60_000) {
         tracker.now += 200;
         const reply = { kind: "HB_R", epoch: 1, seq: 1, lag: 75 } as const;
-        if (tracker.now - from <= repliesForMs) receive(tracker, "b", reply);
+        if (tracker.now - from <= repliesForMs) {
+          for (const voter of voters) receive(tracker, voter, reply);
+        }
         timeOut(tracker);
         assert.ok(!isServing(tracker.state, tracker.now));
       }
@@ -120,6 +122,7 @@ describe("a tracker whose voters lag", () => {
     };
     assert.equal(timeInRole(Infinity), 80 * 150);
     assert.equal(timeInRole(1_000), 1_000 + 8 * 150);
+    assert.ok(timeInRole(Infinity, ["b"]) <= 8 * 150, "one slow voter is no lagging quorum");
   });
 });
 
