@@ -150,6 +150,17 @@ test("a search outlasts an outage of eight seconds if its own peer lags", async 
   assert.deepEqual(await search, []);
 });
 
+test("a search that a slow tracker holds until it steps down waits for the successor", async () => {
+  await using cluster = await start(6, { voters: 5 });
+  const { tracker } = await cluster.tracker();
+  const followers = cluster.peers.filter((peer) => peer !== tracker);
+  for (const peer of followers.slice(0, 3)) cluster.faults.slow(peer, 48);
+  await cluster.time.sleep(5_000);
+  cluster.faults.slow(tracker, 250);
+  await cluster.time.sleep(700);
+  assert.equal((await cluster.peer(6).search("a.txt")).length, 1);
+});
+
 test("peers that search during a failover probe only a few of the missing peers", async () => {
   await using cluster = await start(30, { voters: 3 });
   const searchers = cluster.peers.slice(3);
