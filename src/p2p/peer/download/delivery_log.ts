@@ -4,7 +4,9 @@
 // the times of a seeded simulation.
 
 import type { Clock } from "../../../actors/mod.ts";
-import type { ChunkDeliveries } from "../events.ts";
+import type { PeerEvents } from "../events.ts";
+
+type ChunkDeliveries = Pick<PeerEvents["download.progress"], "chunks">;
 
 /** The number of deliveries at which the log is full. The next progress event then empties it. */
 const FULL_LOG_LENGTH = 256;
