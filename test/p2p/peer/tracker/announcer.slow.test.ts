@@ -28,6 +28,7 @@ function announcing(count: number) {
   const ctx = {
     clock: { now: () => 0, setTimeout: (fn: () => void) => void setImmediate(fn) },
     signal: new AbortController().signal,
+    random: { next: () => 0.5 },
     emit: (kind: string) => void events.push(kind),
     after: (ms: number) => void retries.push(ms),
   } as unknown as ActorContext;
@@ -136,7 +137,7 @@ test("Announcer marks its list as incomplete until the first scan has finished",
   assert.deepEqual(catalogue.completeness(["peer-1"]).missing, []);
 });
 
-test("Announcer retries a failed announcement with exponential backoff", async () => {
+test("Announcer retries a failed announcement with exponential backoff and jitter", async () => {
   const { announcer, catalogue, events, retries } = announcing(1);
   catalogue.apply = () => {
     throw new TooManyError("Peers", 2, 1);
@@ -144,7 +145,7 @@ test("Announcer retries a failed announcement with exponential backoff", async (
   await announcer.update();
   await announcer.update();
   assert.deepEqual(events, ["announce.failed", "announce.failed"]);
-  assert.deepEqual(retries, [100, 200]);
+  assert.deepEqual(retries, [87.5, 175]);
 });
 
 test("Announcer.update() during a running announcement also waits for the new changes", async () => {
