@@ -22,6 +22,7 @@ import type { Style } from "../io.ts";
 import { displayWidth, padEnd, padStart } from "../text/columns.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
+import { countSkippedRuns } from "../../lab/run_folder/layout.ts";
 
 interface SummaryInput {
   readonly schedule: Schedule;
@@ -91,8 +92,9 @@ export function formatNote(note: string, style: Style): string {
   return `${style.yellow("!")} ${printable(note)}`;
 }
 
-function formatReused({ reused }: VerdictFile): string {
-  return reused === undefined ? "" : ` (${reused} reused)`;
+function formatReused(verdict: VerdictFile): string {
+  const reused = countSkippedRuns(verdict);
+  return reused === 0 ? "" : ` (${reused} reused)`;
 }
 
 function checkLines(

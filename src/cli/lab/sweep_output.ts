@@ -5,7 +5,12 @@ import { redirectConsole } from "../../actors/runtime/threads/redirect_console.t
 import { groupBy } from "../../actors/util/group_by.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
 import type { RunResult, Verdict } from "../../lab/results/run_result.ts";
-import { formatSettings, RUN_FILES, type Shard } from "../../lab/run_folder/layout.ts";
+import {
+  countSkippedRuns,
+  formatSettings,
+  RUN_FILES,
+  type Shard,
+} from "../../lab/run_folder/layout.ts";
 import type { ChangeUse, Setting, SettingOutcome, SweepListener } from "../../lab/sweep/mod.ts";
 import type { CommandContext } from "../commands/command.ts";
 import { applyInvocationToLine } from "../invocation.ts";
@@ -166,8 +171,8 @@ export function printTotals(
     lines.push(`${passed}, ${count("fail")} failed, ${count("inconclusive")} inconclusive`);
   }
   if (reuse === true) {
-    const reused = outcomes.reduce((sum, { verdict }) => sum + (verdict.reused ?? 0), 0);
-    const repeated = outcomes.reduce((sum, { repeated }) => sum + repeated, 0);
+    const reused = outcomes.reduce((sum, { verdict }) => sum + countSkippedRuns(verdict), 0);
+    const repeated = outcomes.reduce((sum, { verdict }) => sum + (verdict.repeated ?? 0), 0);
     lines.push(`Reused ${reused} of ${planned}.`);
     if (repeated > 0) lines.push(`Repeated ${pluralize(repeated, "saved run")} as a check.`);
   }

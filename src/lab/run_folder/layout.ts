@@ -62,8 +62,15 @@ export interface VerdictFile {
   readonly matrix?: MatrixMembership;
   /** Set by `--shard`. `seeds` then lists only the seeds of that shard. */
   readonly shard?: Shard;
-  /** Number of saved results that `--reuse` took without running them again. Absent if 0. */
+  /** Number of results that `--reuse` took from other saved runs. Absent if it took none. */
   readonly reused?: number;
+  /** How many of those results were simulated again, as a check or for a trace. Absent if 0. */
+  readonly repeated?: number;
+}
+
+/** Returns the number of runs that `--reuse` did not simulate again. */
+export function countSkippedRuns({ reused = 0, repeated = 0 }: VerdictFile): number {
+  return reused - repeated;
 }
 
 /** One of `count` parts of a sweep. `index` starts at 1. */

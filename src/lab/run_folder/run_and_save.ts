@@ -22,7 +22,7 @@ import type { RunFolderWriter } from "./write.ts";
 /** Finished runs that take the place of new runs. */
 export interface ReusedRuns {
   readonly results: ReadonlyMap<string, RunResult>;
-  /** The seed that was simulated again to check the results. It does not count as reused. */
+  /** The seed that was simulated again to check the results. */
   readonly checkedSeed: string | undefined;
   /** The paths of their existing traces, by seed. */
   readonly traces: ReadonlyMap<string, string>;
@@ -113,16 +113,12 @@ export async function runAndSave(
   const tracesWorst = trace && !tracesAll && seeds.length === totalRuns;
   const worst = tracesWorst ? chooseTracedSeed(runner.schedule, results) : undefined;
   const seedToRepeat = worst !== undefined && reused?.traces.has(worst) ? undefined : worst;
-  const isReused = ({ seed }: RunResult): boolean =>
-    reused !== undefined && reused.results.has(seed) && seed !== reused.checkedSeed &&
-    seed !== seedToRepeat;
-  const outcome = judgeRuns(
-    runner.schedule,
-    results,
-    totalRuns,
-    results.filter(isReused).length,
-    options,
+  const saved = results.filter(({ seed }) => reused?.results.has(seed));
+  const repeated = saved.filter(({ seed }) =>
+    seed === reused?.checkedSeed || seed === seedToRepeat
   );
+  const counts = { reused: saved.length, repeated: repeated.length };
+  const outcome = judgeRuns(runner.schedule, results, totalRuns, counts, options);
   writer.finish(outcome.verdict, outcome.summary);
   // The remaining traces come last, so that a forced exit loses nothing else.
   if (tracesAll) {
@@ -147,7 +143,7 @@ function judgeRuns(
   schedule: Schedule,
   results: readonly RunResult[],
   totalRuns: number,
-  reused: number,
+  { reused, repeated }: { readonly reused: number; readonly repeated: number },
   options: RunAndSaveOptions,
 ): SavedOutcome {
   const { writer, seeds, mode, time, file, again, matrix, shard, called = writer.id } = options;
@@ -169,6 +165,7 @@ function judgeRuns(
     ...(matrix && { matrix }),
     ...(shard && { shard }),
     ...(reused > 0 && { reused }),
+    ...(repeated > 0 && { repeated }),
   };
   if (results.length === 0) return { verdict, results, summary: undefined, schedule };
   const summary = summarise(results, schedule.cluster, schedule.measure);

@@ -51,8 +51,6 @@ export interface SettingOutcome extends Omit<SavedOutcome, "results"> {
   readonly isInterrupted: boolean;
   /** Whether the runs may have imported two versions of a file. */
   readonly hasEditedImport: boolean;
-  /** The number of saved runs that were simulated again, which do not count as reused. */
-  readonly repeated: number;
   readonly recorded: RecordedUnits;
   /** Whether an error may have stopped a run before it recorded its samples. */
   readonly hasStoppedRun: boolean;

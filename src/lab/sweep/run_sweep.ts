@@ -196,14 +196,12 @@ class Sweep implements AsyncDisposable {
     this.#guard.checkSetting(setting);
     this.#markIfDoubtful(setting);
     const stop = this.#whyStopped(setting);
-    const savedRuns = results.filter(({ seed }) => reused?.results.has(seed)).length;
     return {
       ...outcome,
       setting,
       folder: writer.path,
       isInterrupted: stop === "edit" || (stop !== undefined && results.length < seeds.length),
       hasEditedImport: this.#guard.hasEditedImport(setting),
-      repeated: savedRuns - (outcome.verdict.reused ?? 0),
       recorded: listRecorded(results),
       hasStoppedRun: results.some(stoppedEarly),
     };

@@ -48,7 +48,10 @@ test("random sweeps in interrupted, damaged and edited shards combine to a direc
     const reusing = await troupe(combined, `${sweep} --jobs ${seed % 6 === 0 ? 2 : 1} --reuse`);
     const direct = await troupe(combined, `${sweep} --jobs 1`);
     assert.deepEqual(await describeSweep(combined, reusing), await describeSweep(combined, direct));
-    const reused = parseLines(reusing).reduce((sum, { reused = 0 }) => sum + reused, 0);
+    const reused = parseLines(reusing).reduce(
+      (sum, { reused = 0, repeated = 0 }) => sum + reused - repeated,
+      0,
+    );
     // One saved run of each setting is repeated.
     assert.equal(
       reused,
@@ -82,7 +85,7 @@ test("a matrix reuses the results of a plain run with the same values", async ()
   await using dir = await createProject();
   await troupe(dir, "run s.yaml --runs 4");
   const lines = parseLines(await troupe(dir, `${SWEEP} --json --reuse`));
-  assert.deepEqual(lines.map(({ reused }) => reused), [3, undefined]);
+  assert.deepEqual(lines.map(({ reused }) => reused), [4, undefined]);
 });
 
 test("a checkout with CRLF line endings reuses the results of one with LF", async () => {
@@ -184,7 +187,7 @@ test("a repeat with another result spares the scenarios of other modules, also l
   await troupe(first, sweep);
   await copyRuns(first, edited);
   const lines = parseLines(await troupe(edited, `${sweep} --reuse`));
-  assert.deepEqual(lines.map(({ reused }) => reused), [undefined, 2]);
+  assert.deepEqual(lines.map(({ reused }) => reused), [undefined, 3]);
   const stale = (await listRuns(edited.path)).filter(({ path }) =>
     existsSync(join(path, "stale.txt"))
   );
@@ -233,7 +236,7 @@ test("the shards of a scenario program combine to a direct run", async () => {
   const sweep = "run p.mjs --runs 2 --json";
   for (const index of [1, 2]) await troupe(dir, `${sweep} --shard ${index}/2`);
   const reusing = await troupe(dir, `${sweep} --reuse`);
-  assert.equal(parseLines(reusing)[0]!.reused, 1);
+  assert.equal(parseLines(reusing)[0]!.reused, 2);
   assert.deepEqual(
     await describeSweep(dir, reusing),
     await describeSweep(dir, await troupe(dir, sweep)),

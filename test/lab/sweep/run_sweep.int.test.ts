@@ -123,7 +123,7 @@ test("loading an edited actor module stops the sweep, which resumes once it is u
   await dir.write("part.mjs", FILES["part.mjs"]);
   await dir.write("imported.mjs", FILES["imported.mjs"]);
   const resumed = await troupe(dir, `${sweep} --reuse`);
-  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [2, undefined, undefined]);
+  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [3, 1, undefined]);
 });
 
 test("a live sweep stops when its new threads load an edited policy", async () => {
@@ -258,7 +258,7 @@ test("--reuse continues the sweep of a killed process", async (t) => {
   child.kill("SIGKILL");
   await once(child, "close");
   const resumed = await troupe(dir, `${sweep} --reuse`);
-  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [2, undefined, undefined]);
+  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [3, 1, undefined]);
   assert.equal(resumed.runs, 2 + 5);
   assert.deepEqual(
     await describeSweep(dir, resumed),
