@@ -323,7 +323,7 @@ const supervisionCheck: Check = {
 const statisticCheck: Check = {
   name: "stat",
   description: "a statistic meets its threshold",
-  evaluate: ({ stats }, planned) => evaluateStatistic([{ stats }], planned),
+  evaluate: ({ stats, fired }, planned) => evaluateStatistic([{ stats, fired }], planned),
 };
 
 /**

@@ -13,7 +13,7 @@ import {
   type SampleSet,
   splitGroup,
 } from "../statistics/mod.ts";
-import { listGroupsOf } from "../statistics/peer_groups.ts";
+import { findSelections, listGroupsOf } from "../statistics/peer_groups.ts";
 import { renderSparkline, renderStepChart, type Series } from "./charts.ts";
 import { describeDataSource, listFaultShades } from "./cluster_run.ts";
 import { renderFigureRow } from "./figure.ts";
@@ -146,10 +146,11 @@ function listColumns(
 
 /** If a run of an earlier release lacks the results by peer, the trace's transfers replace them. */
 function listRows(
-  { peers, result: { stats } }: DigestedRun,
+  { peers, result: { stats, fired = [] } }: DigestedRun,
   { measure = [] }: Schedule,
 ): PeerRow[] {
   const groups = [...new Set(measure.flatMap((stat) => splitGroup(stat).group ?? []))];
+  const selections = stats && findSelections({ stats, fired });
   return [...peers].sort(([a], [b]) => compareNatural(a, b)).map(([id, activity]) => {
     const downloads = stats?.peers?.downloads.find(({ peer }) => peer === id);
     return {
@@ -157,7 +158,7 @@ function listRows(
       ...(stats?.traffic && { sent: 0, wasted: 0, received: 0 }),
       ...stats?.traffic?.find(({ peer }) => peer === id),
       id,
-      group: listGroupsOf(id, groups, stats?.peers ?? stats?.load).map(nameGroup).join(", "),
+      group: listGroupsOf(id, groups, selections).map(nameGroup).join(", "),
       arrival: downloads?.arrivedAt ?? activity.progress[0]?.[0],
       failed: downloads?.failed ?? 0,
       times: stats?.peers === undefined

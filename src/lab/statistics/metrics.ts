@@ -2,7 +2,7 @@
 
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { nearest } from "../../actors/util/text.ts";
-import type { RunStats, Samples } from "../results/run_result.ts";
+import type { FiredFault, RunStats, Samples } from "../results/run_result.ts";
 import {
   addUpFailedSearches,
   addUpSent,
@@ -22,6 +22,8 @@ export interface SampleSet extends Omit<Samples, "unit"> {
 /** The part of a run's result that metrics read. */
 export interface MeasuredRun {
   readonly stats: RunStats;
+  /** The faults, which can name a group of peers. */
+  readonly fired?: readonly FiredFault[];
 }
 
 /** A quantity that is measured in a run. A run that did not measure it yields no samples. */

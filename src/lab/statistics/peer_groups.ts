@@ -3,7 +3,7 @@
 import type { PeerStats, RunStats } from "../results/run_result.ts";
 import { parsePeerRange } from "../../p2p/cluster/peer_range.ts";
 import { sum } from "./descriptive.ts";
-import type { Metric, SampleSet } from "./metrics.ts";
+import type { MeasuredRun, Metric, SampleSet } from "./metrics.ts";
 
 /** The metrics with one sample per run, and the field of each peer that they add up. */
 const TOTALS: ReadonlyMap<string, "done" | "failed" | "bytes"> = new Map([
@@ -90,6 +90,16 @@ function isInGroup(peer: string, group: string, { targets }: Selections): boolea
   return isListed !== isNegated;
 }
 
+/** A run without downloads and searches lists the targets of its faults only in `fired`. */
+export function findSelections({ stats, fired = [] }: MeasuredRun): Selections | undefined {
+  if (stats.peers !== undefined || stats.load === undefined) return stats.peers;
+  const targets = new Map(Object.entries(stats.load.targets));
+  for (const { planned, peers, failed } of fired) {
+    targets.set(planned, [...targets.get(planned) ?? [], ...failed === undefined ? peers : []]);
+  }
+  return { targets: Object.fromEntries(targets) };
+}
+
 /** Returns those of `groups` that include `peer`, or none if the run did not record its peers. */
 export function listGroupsOf(
   peer: string,
@@ -113,8 +123,8 @@ export function restrictMetric(metric: Metric, group: string): Metric {
     ...metric,
     name: `${metric.name}(${group})`,
     samples(run) {
-      const { peers, load } = run.stats;
-      const selections = LOAD_METRICS.includes(metric.name) ? load : peers;
+      const { peers } = run.stats;
+      const selections = LOAD_METRICS.includes(metric.name) ? findSelections(run) : peers;
       if (!selections || findUnknownTerm(group, Object.keys(selections.targets)) !== undefined) {
         return { values: [], unfinished: [] };
       }

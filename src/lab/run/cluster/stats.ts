@@ -51,7 +51,7 @@ interface ClusterRun {
   readonly searches: readonly PeerInterval[];
   readonly targets: PeerStats["targets"];
   readonly traffic: Traffic;
-  readonly load: Omit<LoadStats, "targets">;
+  readonly load: LoadStats;
   readonly userSamples: NamedSamples;
   readonly end: RunEnd;
 }
@@ -95,7 +95,7 @@ export function computeRunStats(run: ClusterRun): RunStats {
       },
     }),
     traffic: listTraffic(run.traffic, planPeerIds(plan)),
-    load: { ...run.load, targets: run.targets },
+    load: run.load,
     searches: countSearches(searches, end),
     ...(lag !== undefined && { lag }),
     samples: {

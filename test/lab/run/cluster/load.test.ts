@@ -52,6 +52,15 @@ test("thresholds apply to the busy share, the wait and failed searches", async (
   assert.deepEqual(verdicts, ["fail", "pass", "fail", "pass"]);
 });
 
+test("a threshold selects the targets of a fault in a run without a workload", async () => {
+  const { result } = await play(
+    ["id: s, at: 0s, do: slow, who: 3, by: 400ms, for: 1s"],
+    `${TRIO}\nexpect: { stats: { peer:wait(s).max: "< 100ms", peer:wait(not s).max: "< 100ms" } }`,
+  );
+  const checks = result.checks.filter(({ check }) => check.includes(":"));
+  assert.deepEqual(checks.map(({ verdict }) => verdict), ["fail", "pass"]);
+});
+
 test("a program keeps its own metrics with similar names, and cannot record the new ones", async () => {
   const { result } = await scenario("names", async (c) => {
     await c.start({ peers: 1 });
