@@ -25,19 +25,32 @@ export class PatientCaller {
   readonly #ref: Ref;
   readonly #silenceMs: number;
   readonly #link: PeerLink;
+  readonly #now: () => number;
+  /** When this thread is expected to have read what the peer has sent so far. */
+  #caughtUpAt = 0;
 
   constructor(id: string, cluster: ClusterContext) {
     this.#id = id;
     this.#ref = cluster.peer(id).with({ timeout: MAX_WAIT_MS });
     this.#silenceMs = requestTimeoutOf(cluster);
-    const clock = {
-      now: (): number => cluster.system.now(),
-      setTimeout: (fn: () => void, ms: number): Disposable => cluster.backend.after(ms, fn),
-    };
+    this.#now = () => cluster.system.now();
+    // The link does not count the time by which its timer is late as the peer's silence.
+    const setTimeout = (fn: () => void, ms: number): Disposable =>
+      cluster.backend.after(ms + Math.max(0, this.#caughtUpAt - this.#now()), fn);
+    const clock = { now: this.#now, setTimeout };
     const probed = this.#ref.with({ timeout: this.#silenceMs });
     this.#link = new PeerLink(clock, LOCAL_FLOORS, async () => ({
       upload: await probed.ask.queued(),
     }));
+  }
+
+  /**
+   * Call for each event of the peer. On an overloaded machine, this thread reads messages many
+   * seconds late, although its timers are punctual. The peer's replies are then as late as its events.
+   */
+  noteEvent(emittedAt: number): void {
+    const now = this.#now();
+    this.#caughtUpAt = now + (now - emittedAt);
   }
 
   /** @throws AskTimeoutError if the peer is silent; the errors of `send` */
