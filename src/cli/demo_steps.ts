@@ -98,7 +98,7 @@ export async function runDemoSteps(stage: DemoContext): Promise<void> {
 
 /**
  * Repeats `request` while it times out, because the cluster's time limits also expire on a machine
- * that is merely slow. If the demo stalls meanwhile, rejects with the last timeout.
+ * that is merely slow. If the demo stalls during the retries, rejects with the last timeout.
  */
 async function persist<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
   let timeout: unknown;

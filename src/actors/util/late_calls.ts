@@ -11,7 +11,7 @@ const [FIRST_MARGIN, LAST_MARGIN] = [2, 4];
 const REPLY_MS = 100;
 /**
  * The needed time grows by this fraction of the time spent working. A queue that is catching up
- * after a stall gains time faster than that, so it skips next to nothing.
+ * after a stall gains time faster than that, so it skips very few calls.
  */
 const RESERVE_GROWTH = 0.05;
 /** A cancellation has no reason, and a deadline moves by the time in transit between threads. */

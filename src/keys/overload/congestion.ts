@@ -1,7 +1,7 @@
 // Decides from the progress of one queue whether it is overloaded, and which calls it must shed.
 //
 // An overloaded queue admits only calls that will wait briefly. A normal load can exceed that limit
-// too, so a rejection is no evidence of overload. The queue therefore regularly makes a trial, in
+// too, so a rejection does not prove an overload. The queue therefore regularly runs a trial, in
 // which it admits almost every call. If its wait then grows too long, the overload is confirmed.
 
 /** A stall causes timeouts without progress. Overload causes both, in this many samples. */

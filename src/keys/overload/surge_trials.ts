@@ -1,8 +1,8 @@
 // Finds out whether the limit on a surge is still needed.
 //
-// A normal load can exceed that limit too, so a rejection is no evidence of overload. A trial cannot
-// lift the limit, because calls would pile up on a saturated thread again. It doubles the limit step
-// by step instead, until the additional calls only wait.
+// A normal load can exceed that limit too, so a rejection does not prove an overload. A trial
+// cannot lift the limit, because calls would pile up on a saturated thread again. It doubles the
+// limit step by step instead, until the additional calls only wait.
 
 import { RECOVERY_MS } from "./congestion.ts";
 

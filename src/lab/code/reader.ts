@@ -17,7 +17,7 @@ const ENDLESS_MS = Infinity;
 
 const TRIGGER_KEYS = ["at", "when", "from", "until"];
 
-/** The keys of `cluster` in which an unknown key is only a warning. The cluster rejects other unknown keys. */
+/** The sections of `cluster` in which an unknown key causes a warning instead of an error. */
 const LENIENT_KEYS: readonly unknown[] = ["files", "limits"];
 
 /** A fault or action without its trigger. It has an ID only if the program chose one. */

@@ -12,7 +12,7 @@ const CHECK_INTERVAL_MS = 1_000;
 
 /**
  * Only a file that troupe has seen loaded can stop a sweep. If the code may have read a changed
- * file by itself, the sweep continues, but its results are not reusable.
+ * file without troupe's loader, the sweep continues, but its results are not reusable.
  */
 export class CodeGuard implements Disposable {
   readonly #listener: SweepListener;

@@ -36,7 +36,7 @@ export class SourceFile {
     }
   }
 
-  /** Whether the file has been edited or removed. Saving the same content is no change. */
+  /** Whether the file has been edited or removed. Saving the same content does not count. */
   hasChanged(): boolean {
     if (readStamp(this.path) === this.#stamp) return false;
     const current = SourceFile.read(this.path);

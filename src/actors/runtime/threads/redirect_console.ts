@@ -13,7 +13,7 @@ const KEY = "troupe.console";
 
 type Print = (text: string) => void;
 
-/** The color depth of each stream in bits. It is 0 if the stream is no terminal. */
+/** The color depth of each stream in bits. It is 0 if the stream is not a terminal. */
 interface Streams {
   readonly stdout: number;
   readonly stderr: number;

@@ -2,7 +2,7 @@
 
 import { type ElectionChoices, PROFILES, timersOf } from "../../../distributed/election/mod.ts";
 
-/** The most that `scaled` adds by itself. */
+/** The largest allowance for the profile `scaled`, unless its timers need a longer one. */
 const MAX_ALLOWANCE_MS = 3_000;
 
 /** The ordinary wait for a tracker outlasts a failover with this minimum timeout. */
