@@ -119,7 +119,8 @@ export function toCheckable(value: unknown, key: string = ""): unknown {
   if (!isRecord(value)) return value;
   const { min, max, ...rest } = value;
   if (typeof min === "number" && typeof max === "number" && Object.keys(rest).length === 0) {
-    return `${min}..${max}`;
+    // A smaller number would be written with an exponent, which a range cannot contain.
+    return [min, max].map((bound) => Number(bound.toFixed(6))).join("..");
   }
   return Object.fromEntries(
     Object.entries(omitUndefined(value)).map(([name, inner]) => [name, toCheckable(inner, name)]),

@@ -163,6 +163,7 @@ test("a program keeps the values that a file cannot express", async () => {
   const cluster = {
     timers: { timeoutMax: 900 },
     supervisor: { backoff: { min: 10, max: 20 } },
+    latency: { min: 1e-7, max: 1 },
     files: { perPeer: 1, size: { min: 0.5, max: 100 } },
     limits: { upBytesPerSecond: Infinity, uploads: Infinity },
     watch: false,

@@ -169,7 +169,7 @@ export class PeerLink {
     });
   }
 
-  /** This time stands still while this peer is stalled, because replies may wait in its mailbox. */
+  /** Excludes the time in which this peer was stalled, because replies may wait in its mailbox. */
   #now(): number {
     return this.#clock.now() - this.#lagMs;
   }
