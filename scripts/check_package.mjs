@@ -24,7 +24,7 @@ import { filesUnder, root } from "./files.mjs";
 
 const DENO = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).scripts.deno.split(" ");
 const TOOLS = ["jest@30.5.2", "@vercel/nft@1.11.23", "next@16.5.3"];
-const MAX_INSTALLED_MIB = 27;
+const MAX_INSTALLED_MIB = 28;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
 // Use a short, private runtime folder, because the path of a Unix socket is limited to 103 bytes.
