@@ -238,13 +238,20 @@ function checkInstallations(tarball) {
   const output = run("publish to JSR, dry", ["sh", "-c", dry], root);
   const warned = [...output.matchAll(/^warning\[([^\]]+)\][^]*?-->\s*\S*\/(src\/\S+?\.ts):/gm)]
     .map(([, rule, file]) => `${rule} ${file}`).sort();
-  const known = [
-    "actors/runtime/core/import_module",
+  const knownImports = [
+    ...Array(2).fill("actors/runtime/core/import_module"),
     ...Array(2).fill("actors/runtime/threads/run_script"),
     ...Array(2).fill("actors/testing/virtual/bundles"),
-  ]
-    .map((file) => `unanalyzable-dynamic-import src/${file}.ts`)
-    .concat("unanalyzable-import-meta-resolve src/actors/testing/virtual/deno_scopes.ts");
+    "lab/sweep/resolve_import",
+  ];
+  const knownResolutions = [
+    "actors/testing/virtual/deno_scopes",
+    ...Array(2).fill("lab/sweep/resolve_import"),
+  ];
+  const known = [
+    ...knownImports.map((file) => `unanalyzable-dynamic-import src/${file}.ts`),
+    ...knownResolutions.map((file) => `unanalyzable-import-meta-resolve src/${file}.ts`),
+  ];
   if (`${warned}` !== `${known}` || output.split("warning[").length - 1 !== known.length) {
     throw new Error(`publish to JSR, dry: other warnings than ${known.join(", ")}:\n${output}`);
   }
