@@ -79,10 +79,18 @@ test("each symbol in the architecture page is in the file that the page names", 
   assert.deepEqual(wrong.map(([all]) => all), []);
 });
 
-test("the extension table in CONTRIBUTING.md lists every file that contains its example", () => {
-  const wrong = rowsOf("CONTRIBUTING.md", "Where to put something new").flatMap((
-    [, example = "", where = ""],
-  ) =>
+/** The entries of docs/extending.md, each with its example and the text that names its files. */
+function listExtensions() {
+  const entries = read("docs/extending.md").split("\n- ").slice(1);
+  assert.ok(entries.length > 5);
+  return entries.map((entry) => {
+    const [, example = "", where] = /^\*\*.+?\*\*(?: \((`.+?`)\))?:([^]*)/.exec(entry)!;
+    return { example, where };
+  });
+}
+
+test("docs/extending.md lists every file that contains one of its examples", () => {
+  const wrong = listExtensions().flatMap(({ example, where }) =>
     spansOf(example).flatMap((word) => {
       const named = pathsOf(where);
       const files = SOURCES.filter((path) => spells(path, word));
@@ -97,10 +105,8 @@ test("the extension table in CONTRIBUTING.md lists every file that contains its 
   assert.deepEqual(wrong, []);
 });
 
-test("the extension table in CONTRIBUTING.md lists every table module", () => {
-  const named = rowsOf("CONTRIBUTING.md", "Where to put something new").flatMap((cells) =>
-    pathsOf(cells.join())
-  );
+test("docs/extending.md lists every table module", () => {
+  const named = listExtensions().flatMap(({ where }) => pathsOf(where));
   const tables = SOURCES.filter((path) => /^\/\/ The table of (?!a )/.test(read(path)));
   assert.ok(tables.length > 5);
   assert.deepEqual(tables.filter((path) => !named.some((name) => isCalled(path, name))), []);
