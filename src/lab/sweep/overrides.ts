@@ -1,12 +1,13 @@
-// Combines `--set` with one combination of a matrix, so that every value of the matrix takes effect.
+// Combines `--set` with one combination of a matrix, so that no override discards another.
 
 import { isDeepStrictEqual } from "node:util";
 import { InvalidOptionError } from "../../actors/mod.ts";
 import type { MatrixSettings } from "../run_folder/layout.ts";
 
 /**
- * Returns the overrides in the order in which they must apply. A mapping or list of the matrix
- * precedes the keys inside it, which it would otherwise discard.
+ * Returns the overrides in the order in which they must apply. A mapping or list precedes the keys
+ * inside it, which it would otherwise discard. If two overrides assign a value to the same key, the
+ * matrix wins over `--set`, and a later `--set` over an earlier one.
  *
  * @throws InvalidOptionError if two settings of the matrix assign different values to one key
  */
@@ -14,29 +15,39 @@ export async function combineOverrides(
   set: MatrixSettings,
   settings: MatrixSettings,
 ): Promise<MatrixSettings> {
-  const keys = Object.keys(settings);
+  const values = { ...set, ...settings };
+  const varied = Object.keys(settings);
+  const keys = [...Object.keys(set).filter((key) => !varied.includes(key)), ...varied];
   const listOuterKeys = (key: string): string[] =>
     keys.filter((outer) => key.startsWith(`${outer}.`));
+  const applied = new Set(keys);
   for (const key of keys) {
-    for (const outer of listOuterKeys(key)) await rejectConflict(key, outer, settings);
+    const laterKeys = varied.includes(key) ? varied : keys.slice(keys.indexOf(key));
+    for (const outer of listOuterKeys(key).filter((outer) => laterKeys.includes(outer))) {
+      if (!await isContradicted(key, outer, values)) continue;
+      // The table would show both values of `key`, although only one can run.
+      if (varied.includes(key)) throw createConflictError(key, outer, values[outer]!);
+      applied.delete(key);
+    }
   }
-  return Object.fromEntries([
-    ...Object.entries(set).filter(([key]) => !keys.includes(key)),
-    ...Object.entries(settings).sort(([a], [b]) =>
-      listOuterKeys(a).length - listOuterKeys(b).length
-    ),
-  ]);
+  const ordered = [...applied].sort((a, b) => listOuterKeys(a).length - listOuterKeys(b).length);
+  return Object.fromEntries(ordered.map((key) => [key, values[key]!]));
 }
 
-/** The table would show both values of `key`, although only one can run. */
-async function rejectConflict(key: string, outer: string, settings: MatrixSettings): Promise<void> {
+/** Returns whether the mapping or list of `outer` contains another value for `key`. */
+async function isContradicted(
+  key: string,
+  outer: string,
+  values: MatrixSettings,
+): Promise<boolean> {
   const { isNode, parseDocument } = await import("yaml");
-  const value = settings[outer]!;
-  const document = parseDocument(value);
-  const node = document.getIn(key.slice(outer.length + 1).split("."), true);
-  if (!isNode(node)) return;
-  if (isDeepStrictEqual(node.toJSON(), parseDocument(settings[key]!).contents?.toJSON())) return;
-  throw new InvalidOptionError(outer, value, `a value without ${key}`, {
+  const node = parseDocument(values[outer]!).getIn(key.slice(outer.length + 1).split("."), true);
+  return isNode(node) &&
+    !isDeepStrictEqual(node.toJSON(), parseDocument(values[key]!).contents?.toJSON());
+}
+
+function createConflictError(key: string, outer: string, value: string): InvalidOptionError {
+  return new InvalidOptionError(outer, value, `a value without ${key}`, {
     message: `${key} is varied, but ${outer}=${value} also sets it`,
     hint: `Remove it from the values of ${outer}.`,
   });

@@ -103,15 +103,14 @@ export function canUseWorkers({ mode, program }: Setting): boolean {
 
 async function planFile(source: ScenarioSource, options: PlanOptions): Promise<Setting[]> {
   const { axes, set } = options;
-  if (axes.length === 0) return await planCombination(source, set, options);
+  const plan = async (settings: MatrixSettings): Promise<Setting[]> =>
+    await planCombination(source, await combineOverrides(set, settings), options);
+  if (axes.length === 0) return await plan({});
   const possible: { readonly settings: MatrixSettings; readonly planned: Setting[] }[] = [];
   const refused: { readonly settings: MatrixSettings; readonly error: ScenarioError }[] = [];
   for (const settings of combinations(axes)) {
     try {
-      possible.push({
-        settings,
-        planned: await planCombination(source, await combineOverrides(set, settings), options),
-      });
+      possible.push({ settings, planned: await plan(settings) });
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
       refused.push({ settings, error });

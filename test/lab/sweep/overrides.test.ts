@@ -25,6 +25,26 @@ test("an axis for a mapping and an axis for a key inside it both take effect", a
   }
 });
 
+test("--set adds a key to a mapping that an axis or a later --set replaces", async () => {
+  const [inner, outer] = [{ "params.retry.tries": "1" }, { "params.retry": "{ pause: 10 }" }];
+  const expected = { retry: { tries: 1, pause: 10 } };
+  assert.deepEqual(await paramsWith(inner, outer), expected);
+  assert.deepEqual(await paramsWith({ ...inner, ...outer }, {}), expected);
+});
+
+test("--set of a key inside a value that is no mapping is rejected", async () => {
+  await assert.rejects(
+    paramsWith({ "params.retry.tries": "1" }, { "params.retry": "false" }),
+    /params\.retry\.tries/,
+  );
+});
+
+test("if two --set options assign one key, the later one wins", async () => {
+  const [inner, outer] = [{ "params.retry.tries": "1" }, { "params.retry": "{ tries: 2 }" }];
+  assert.deepEqual(await paramsWith({ ...inner, ...outer }, {}), { retry: { tries: 2 } });
+  assert.deepEqual(await paramsWith({ ...outer, ...inner }, {}), { retry: { tries: 1 } });
+});
+
 test("a value of a matrix wins over --set, whichever is nested in the other", async () => {
   const set = { "params.retry.tries": "7", params: "{ retry: { tries: 8, pause: 9 } }" };
   const retry = { tries: 1, pause: 9 };
