@@ -41,6 +41,7 @@ export async function listMutants(tree, targets) {
       for (const edit of [...await runStryker(file, content), ...findOmissions(program, path)]) {
         if (ranges?.every(({ start, end }) => edit.start < start || edit.end > end)) continue;
         const mutant = toMutant(file, content, edit);
+        if (target.lines?.includes(mutant.line) === false) continue;
         mutants.set(mutant.source, { ...mutant, target });
       }
     }

@@ -8,8 +8,9 @@ import { testFiles, tierOf } from "../test/tiers.mjs";
  * @typedef {object} Target
  * @property {readonly string[]} sources
  * @property {readonly string[]} [only] the top-level declarations to change. Default: all code.
+ * @property {readonly number[]} [lines] the lines on which a change may begin. Default: all lines.
  * @property {readonly string[]} direct
- * @property {readonly string[]} related These files are loaded only if the direct tests pass.
+ * @property {readonly string[]} related These files run after the direct tests.
  */
 
 /** @param {string} folder @param {string} names separated by whitespace */
@@ -147,19 +148,27 @@ export const PARTS = {
   ],
 };
 
-const UNIT_TESTS = testFiles().filter((path) => tierOf(path) === "unit");
+/** Only the `unit` tier is used, because tests that use real time can fail on a busy machine. */
+export const UNIT_TESTS = testFiles().filter((path) => tierOf(path) === "unit");
+
+/** Keeps each process well below the CPU limit that detects endless loops. */
+const MAX_FILES_PER_GROUP = 8;
 
 /**
- * Returns a target's direct test files, and then its other related files. Only the `unit` tier is
- * used, because tests that use real time can fail on a busy machine.
+ * Returns a target's direct test files, and then its other related files, in groups that each run
+ * in one process.
  *
  * @param {Target} target
  */
 export function listTestGroups({ direct, related }) {
   const select = (prefixes) =>
     prefixes.flatMap((prefix) => UNIT_TESTS.filter((path) => path.startsWith(prefix)));
-  const first = select(direct);
-  // Simulations need the library before the first test is defined. See
-  // `scripts/test/together.mjs`.
-  return [first, ["src/testing.ts", ...select(related).filter((path) => !first.includes(path))]];
+  const files = [...new Set([...select(direct), ...select(related)])];
+  const groups = [];
+  for (let start = 0; start < files.length; start += MAX_FILES_PER_GROUP) {
+    // Simulations need the library before the first test is defined. See
+    // `scripts/test/together.mjs`.
+    groups.push(["src/testing.ts", ...files.slice(start, start + MAX_FILES_PER_GROUP)]);
+  }
+  return groups;
 }

@@ -8,11 +8,23 @@ import process from "node:process";
 import { text } from "node:stream/consumers";
 import { root } from "../files.mjs";
 
-const COPIED_PATHS = ["src", "test", "workers", "deno.json", "deno.lock", "package.json"];
+const COPIED_PATHS = [
+  "bench",
+  "docs",
+  "examples",
+  "scripts",
+  "src",
+  "test",
+  "workers",
+  "deno.json",
+  "deno.lock",
+  "package.json",
+  "README.md",
+];
 /** Detects endless loops. Unlike elapsed time, CPU time hardly depends on the machine's load. */
-const CPU_LIMIT_SECONDS = 20;
+const CPU_LIMIT_SECONDS = 40;
 /** Stops a process that waits forever. Its mutant does not count as detected. */
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 240_000;
 const FAILED_TEST = /^ *(.*) \.\.\. FAILED/m;
 
 /**
@@ -36,44 +48,51 @@ export class Sandbox {
   }
 
   /**
-   * Throws unless each group of test files passes without a mutant, in half of the CPU limit.
-   *
-   * @param {readonly string[][]} groups
-   */
-  async checkBaseline(groups) {
-    for (const files of groups.filter((files) => !this.#checkedGroups.has(files.join()))) {
-      const { outcome, output } = await this.#run(files, CPU_LIMIT_SECONDS / 2);
-      if (outcome !== "passed") {
-        throw new Error(`The tests do not pass without a mutant (${outcome}):\n${output}`);
-      }
-      this.#checkedGroups.add(files.join());
-    }
-  }
-
-  /**
-   * Runs the groups of test files in order, until a group does not pass.
+   * Runs the groups of test files in order, until a group does not pass. Throws if that group does
+   * not pass without the mutant either.
    *
    * @param {import("./mutants.mjs").Mutant} mutant
    * @param {readonly string[][]} groups
    * @returns {Promise<Result>}
    */
-  async test({ file, source }, groups) {
+  async test(mutant, groups) {
+    for (const files of groups) {
+      const { outcome, output } = await this.#runWith(mutant, files);
+      if (outcome === "passed") continue;
+      await this.#checkBaseline(files);
+      return { outcome, failedTest: FAILED_TEST.exec(output)?.[1] };
+    }
+    return { outcome: "passed" };
+  }
+
+  remove() {
+    rmSync(this.path, { recursive: true, force: true });
+  }
+
+  /** @param {import("./mutants.mjs").Mutant} mutant @param {readonly string[]} files */
+  async #runWith({ file, source }, files) {
     const path = join(this.path, file);
     const original = readFileSync(path);
     writeFileSync(path, source);
     try {
-      for (const files of groups) {
-        const { outcome, output } = await this.#run(files, CPU_LIMIT_SECONDS);
-        if (outcome !== "passed") return { outcome, failedTest: FAILED_TEST.exec(output)?.[1] };
-      }
-      return { outcome: "passed" };
+      return await this.#run(files, CPU_LIMIT_SECONDS);
     } finally {
       writeFileSync(path, original);
     }
   }
 
-  remove() {
-    rmSync(this.path, { recursive: true, force: true });
+  /**
+   * Throws unless the files pass without a mutant, in half of the CPU limit.
+   *
+   * @param {readonly string[]} files
+   */
+  async #checkBaseline(files) {
+    if (this.#checkedGroups.has(files.join())) return;
+    const { outcome, output } = await this.#run(files, CPU_LIMIT_SECONDS / 2);
+    if (outcome !== "passed") {
+      throw new Error(`The tests do not pass without a mutant (${outcome}):\n${output}`);
+    }
+    this.#checkedGroups.add(files.join());
   }
 
   /** @param {readonly string[]} files @param {number} cpuSeconds */
