@@ -32,8 +32,8 @@ import type { World } from "./world.ts";
 interface ExecutionScopes {
   /** Uses the main thread's simulated APIs, because `fn` may start actors synchronously. */
   inMain<T>(fn: () => T): T;
-  /** Runs `fn` outside of any simulated thread, so that timers, clocks and randomness are real. */
-  outside<T>(fn: () => T): T;
+  /** Runs a listener with real timers, clocks and randomness. Its errors are the main thread's. */
+  notify(listener: () => unknown): void;
 }
 
 /** A simulated system whose async methods advance virtual time until their result is available. */
@@ -147,7 +147,7 @@ export class TimeAdvancingSystem implements SimulatedSystem {
   ): Disposable {
     checkFunction(fn, "fn");
     this.#listened = true;
-    return this.#inner.on(kind, (event) => this.#scopes.outside(() => fn(event)), options);
+    return this.#inner.on(kind, (event) => this.#scopes.notify(() => fn(event)), options);
   }
 
   inspect(): Promise<SystemInfo> {
