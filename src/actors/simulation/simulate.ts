@@ -20,6 +20,7 @@ import { calm } from "./nemesis/calm.ts";
 import { Nemesis } from "./nemesis/nemesis.ts";
 import { checkSchedule } from "./nemesis/schedule.ts";
 import { TestSteps } from "./search/shrinking.ts";
+import type { SharedResources } from "./shared_resources.ts";
 import type { StallWatchdog } from "./search/stall_watchdog.ts";
 import type { Happened, TraceEntry, TraceRecorder } from "./trace/trace_recorder.ts";
 import { formatTrace, selectCausalEntries } from "./trace/failure_trace.ts";
@@ -179,10 +180,17 @@ export function simulate(options: SimulationOptions = {}): Promise<TestWorld> {
   return createTestWorld(options);
 }
 
-/** Implements {@linkcode simulate}. If `watchdog` is set, a start that stalls is rejected. */
+interface StartHooks {
+  /** Rejects a start that stalls. */
+  readonly watchdog?: StallWatchdog | undefined;
+  /** Called before the first thread starts. */
+  prepare?(resources: SharedResources): void;
+}
+
+/** Implements {@linkcode simulate}. */
 export async function createTestWorld(
   options: SimulationOptions,
-  watchdog?: StallWatchdog,
+  { watchdog, prepare }: StartHooks = {},
 ): Promise<TestWorld> {
   checkKeys(options, WORLD_OPTIONS);
   if ((options.runtime ?? "simulation") !== "simulation") {
@@ -196,6 +204,7 @@ export async function createTestWorld(
   const steps = new TestSteps(options.steps);
   const simulated = createUserWorld(options, true);
   const recorder = simulated.recorder as TraceRecorder;
+  prepare?.(simulated.resources);
   const starting = startSystem(simulated, options);
   const system = await (watchdog?.watch(starting, simulated.resources) ?? starting);
   const { world, registry, seed } = system;

@@ -6,6 +6,8 @@ import type { LoadTable } from "./thread_load.ts";
 export interface LiveSettings {
   /** Equally likely delays in milliseconds, of which each message to another thread gets one. */
   readonly latencies?: readonly number[] | undefined;
+  /** Whether messages from and to the registry are exempt from `latencies`. */
+  readonly hasInstantRegistry?: boolean;
   /** Whether threads emit a `MESSAGE_POSTED` event for each message of the user's actors. */
   readonly reportsMessages?: boolean;
   /** The table in which threads record their load. */

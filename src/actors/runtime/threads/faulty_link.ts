@@ -12,10 +12,10 @@ import type { LinkFaults } from "../core/faults/fault_board.ts";
 const MAX_REORDER_DELAY_MS = 10;
 
 /**
- * The kernel methods that open links and apply faults. A simulation needs no messages for either,
- * so these messages have no latency.
+ * The kernel methods that open links, apply faults and report events. Their messages have no
+ * latency, because they do not cross a link in a simulated run either.
  */
-const SETUP_METHODS: readonly string[] = ["connect", "link", "disturbed"];
+const INSTANT_METHODS: readonly string[] = ["connect", "link", "disturbed", "events"];
 const AT_ONCE: Arrival = { due: 0, isOrdered: false };
 
 /** Why a message was dropped: the link was `blocked`, or the message was randomly `lost`. */
@@ -82,7 +82,7 @@ export class FaultyLink {
     const due = this.#clock.now() + this.#travelTime(rule);
     for (const envelope of unpack(batch)) {
       const own = transfer.filter((item) => envelopeContains(envelope, item));
-      if (isSetup(envelope)) {
+      if (isInstant(envelope)) {
         this.#post({ packed: packedAlone(envelope), transfer: own }, AT_ONCE);
         continue;
       }
@@ -163,8 +163,8 @@ export class FaultyLink {
   }
 }
 
-function isSetup(envelope: Envelope): boolean {
-  return envelope.kind === "tell" && SETUP_METHODS.includes(envelope.method) &&
+function isInstant(envelope: Envelope): boolean {
+  return envelope.kind === "tell" && INSTANT_METHODS.includes(envelope.method) &&
     envelope.to === kernelId(nodeOf(envelope.to));
 }
 

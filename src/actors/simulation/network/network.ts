@@ -3,6 +3,7 @@
 import type { Envelope } from "../../codec/envelope.ts";
 import type { NodeId } from "../../mod.ts";
 import { CLEAR } from "../../runtime/core/faults/fault_rules.ts";
+import { constant } from "./latency.ts";
 import { type LinkRules, mergeLinkRules, SimulatedLink } from "./link.ts";
 import type { ThreadLoop, WorldEvent } from "../thread_loop.ts";
 
@@ -43,6 +44,8 @@ export class Network<T> {
   /** Indexed by {@linkcode pairKey}, because a partition of 100 threads makes 5,000 changes. */
   readonly #changes = new Map<string, readonly RuleChange[]>();
   #changeCount = 0;
+  /** A thread whose links have no latency. Must be set before the thread starts. */
+  instantThread: ThreadName | undefined;
 
   /**
    * @param rules the default rules of every link
@@ -78,8 +81,13 @@ export class Network<T> {
     return link;
   }
 
+  #defaultRulesOf(from: ThreadName, to: ThreadName): LinkRules {
+    const isInstant = from === this.instantThread || to === this.instantThread;
+    return isInstant ? { ...this.#rules, latency: constant(0) } : this.#rules;
+  }
+
   #rulesOf(from: ThreadName, to: ThreadName): LinkRules {
-    let rules = this.#rules;
+    let rules = this.#defaultRulesOf(from, to);
     const keys = [pairKey(from, to), pairKey(from, "*"), pairKey("*", to), pairKey("*", "*")];
     for (const change of this.#listChanges(keys)) {
       if (this.#matches(change.from, from) && this.#matches(change.to, to)) {
@@ -135,8 +143,8 @@ export class Network<T> {
   /** Undoes all rule changes, and releases held messages. */
   heal(now: number): void {
     this.#changes.clear();
-    for (const links of this.#links.values()) {
-      for (const link of links.values()) link.change(this.#rules, now);
+    for (const [from, links] of this.#links) {
+      for (const [to, link] of links) link.change(this.#defaultRulesOf(from, to), now);
     }
   }
 

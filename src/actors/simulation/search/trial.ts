@@ -50,7 +50,7 @@ export async function runTrial(
   options: Omit<SimulationOptions, "seed">,
 ): Promise<Trial> {
   const watchdog = new StallWatchdog(seed, options.stallTimeout);
-  const world = await createTestWorld({ ...options, seed }, watchdog);
+  const world = await createTestWorld({ ...options, seed }, { watchdog });
   const trial = await runTest(world, test, watchdog);
   try {
     await watchdog.watch(world.close(), internalsOf(world).simulated.resources);
