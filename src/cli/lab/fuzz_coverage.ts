@@ -1,6 +1,7 @@
-// Tracks whether the fuzz runs of a user's system tested anything.
+// Tracks whether the fuzz runs of a user's system tested anything, and whether its actors crashed.
 
 import { pluralize } from "../../actors/util/text.ts";
+import { ErrorTally } from "../../lab/notes/error_notes.ts";
 import type { RunResult } from "../../lab/run/mod.ts";
 import type { SystemFuzzKind } from "../../lab/scenario/schedule.ts";
 
@@ -13,6 +14,7 @@ export class FuzzCoverage {
   #runsWithFaults = 0;
   #inconclusive = 0;
   #firstInconclusive = "";
+  readonly #errors = new ErrorTally();
   /** The kinds of faults that were injected at least once. */
   readonly #injected = new Set<string>();
   /** The first reason why each kind of fault could not be injected. */
@@ -25,7 +27,8 @@ export class FuzzCoverage {
     this.#verbs = new Set(kinds.map((kind) => kind === "delay" || kind === "loss" ? "link" : kind));
   }
 
-  add({ seed, fired, checks }: RunResult): void {
+  add({ seed, fired, checks, stats }: RunResult): void {
+    this.#errors.add({ seed, stats });
     this.#runs++;
     if (fired.some(({ failed }) => failed === undefined)) this.#runsWithFaults++;
     for (const { verb, failed } of fired) {
@@ -48,7 +51,7 @@ export class FuzzCoverage {
     return this.#runsWithFaults > 0 && 2 * this.#inconclusive < this.#runs;
   }
 
-  /** Returns a sentence for each thing that the runs did not test. */
+  /** Returns a sentence about the actors' errors, and for each thing that the runs did not test. */
   warnings(): string[] {
     const isConclusive = this.#runs >= MIN_CONCLUSIVE_RUNS || this.#runsWithFaults === 0;
     const never = [...this.#verbs].filter((verb) =>
@@ -56,6 +59,7 @@ export class FuzzCoverage {
     );
     const runs = `${this.#inconclusive} of ${pluralize(this.#runs, "run")}`;
     return [
+      ...this.#errors.listNotes(),
       ...never.map((verb) =>
         `No ${verb} fault was injected: ${this.#refused.get(verb) ?? describeTargets(verb)}`
       ),

@@ -1,13 +1,16 @@
-// The notes in the summary of a user's system: dead letters, and the time with several leaders.
+// The notes in the summary of a user's system, such as errors, dead letters and several leaders.
 
 import { pluralize, printable } from "../../actors/util/text.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 import type { FiredFault, RunResult } from "../results/run_result.ts";
+import { ErrorTally } from "./error_notes.ts";
 import { inRuns } from "./run_notes.ts";
 
 /** Returns no notes for runs of the built-in cluster. */
 export function collectSystemNotes(results: readonly RunResult[]): string[] {
-  const notes: string[] = [];
+  const errors = new ErrorTally();
+  for (const result of results) errors.add(result);
+  const notes = errors.listNotes();
   const letters = results.flatMap(({ stats }) => stats.system?.deadLetters ?? []);
   if (letters.length > 0) {
     const messages = pluralize(letters.reduce((sum, { count }) => sum + count, 0), "message");

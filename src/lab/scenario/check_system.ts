@@ -4,8 +4,14 @@ import { SYSTEM_VERBS, type SystemFaultVerb } from "../../actors/runtime/core/fa
 import { type DataPath, formatPath, type Mistake, suggestAlternatives } from "./problem.ts";
 import type { FilePlanned, ScenarioFile } from "./scenario_file.ts";
 
+/** The built-in checks whose names a module cannot use for its own checks. */
+export const RESERVED_CHECKS: readonly string[] = ["supervision", "answered", "work"];
+
+/** The built-in check for actors' errors. A module's own check of this name takes precedence. */
+export const NO_ERRORS = "no-errors";
+
 /** The checks for a user's own actors that the user's module does not have to export. */
-export const BUILT_IN_CHECKS: readonly string[] = ["supervision", "answered", "work"];
+export const BUILT_IN_CHECKS: readonly string[] = [...RESERVED_CHECKS, NO_ERRORS];
 
 /**
  * The top-level scenario keys that work only with the built-in cluster. Each maps to the advice
@@ -74,7 +80,9 @@ function findCheckMistakes(
     ...(expect.always ?? []).flatMap((name, i) => check(name, ["expect", "always", i])),
     ...Object.keys(expect.eventually ?? {}).flatMap((name) => {
       const path = ["expect", "eventually", name];
-      if (!BUILT_IN_CHECKS.includes(name)) return check(name, path, true);
+      if (moduleChecks.includes(name) || !BUILT_IN_CHECKS.includes(name)) {
+        return check(name, path, true);
+      }
       const message = `${formatPath(path)}: "${name}" takes no time limit. Move it to "always".`;
       return [{ path, key: true, message }];
     }),

@@ -75,28 +75,33 @@ export interface SystemModule {
   work?(run: SystemRun): unknown;
   /** Checks by name, called after the recovery. A check fails if it throws or returns `false`. */
   readonly checks?: Readonly<Record<string, (run: SystemRun) => unknown>>;
-  /** Options of the system. A live run warns about the options that only a simulation has. */
-  readonly options?:
-    & Pick<
-      SimulationOptions,
-      | "threads"
-      | "liveness"
-      | "latency"
-      | "startLatency"
-      | "disk"
-      | "sharedFolders"
-      | "freshModules"
-    >
-    & {
-      /**
-       * Whether the run calls the method `begin()` of each named worker at time 0, when all workers
-       * have started, and again after the worker restarts. Default: `false`.
-       */
-      readonly beginTogether?: boolean;
-      /**
-       * The number of members, including the leader, that must follow a leader for it to serve, or
-       * a function that returns the number for each run. Default: a majority of the members.
-       */
-      readonly quorum?: number | ((setup: SystemSetup) => number | undefined);
-    };
+  /** Options of the system, or a function that returns them for each run. */
+  readonly options?: SystemModuleOptions | ((setup: SystemSetup) => SystemModuleOptions);
+}
+
+/**
+ * The `options` of a {@linkcode SystemModule}. `latency` does not apply to the name registry. A live
+ * run warns about the options that only a simulation has.
+ */
+export interface SystemModuleOptions extends
+  Pick<
+    SimulationOptions,
+    | "threads"
+    | "liveness"
+    | "latency"
+    | "startLatency"
+    | "disk"
+    | "sharedFolders"
+    | "freshModules"
+  > {
+  /**
+   * Whether the run calls the method `begin()` of each named worker at time 0, when all workers
+   * have started, and again after the worker restarts. Default: `false`.
+   */
+  readonly beginTogether?: boolean;
+  /**
+   * The number of members, including the leader, that must follow a leader for it to serve, or
+   * a function that returns the number for each run. Default: a majority of the members.
+   */
+  readonly quorum?: number | ((setup: SystemSetup) => number | undefined);
 }

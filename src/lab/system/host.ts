@@ -6,19 +6,20 @@ import { join } from "node:path";
 import { isAfterExit } from "../../actors/cell/lifetime.ts";
 import type { ActorDefinition, Protocol, SystemEvent } from "../../actors/mod.ts";
 import { isDefinition, toError } from "../../actors/mod.ts";
+import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
 import type { ClusterTime } from "../../p2p/cluster/mod.ts";
 import { type ActorSystem, clockStart, threadClock } from "../../actors/runtime/mod.ts";
 import { createSystemOnThreads } from "../../actors/runtime/create_system.ts";
 import { tabulateLatency } from "../../actors/simulation/network/latency.ts";
-import { internalsOf, simulate } from "../../actors/simulation/simulate.ts";
+import { createTestWorld, internalsOf } from "../../actors/simulation/simulate.ts";
 import type { SimulatedWorld } from "../../actors/simulation/system.ts";
 import { makeFolder } from "../../actors/runtime/threads/disk/make_folder.ts";
 import "../../keys/setup/install.ts";
 import { NoScenarioError } from "../code/scenario.ts";
 import type { ExperimentOptions } from "../run/experiment.ts";
-import type { SystemModule, SystemSetup } from "./api.ts";
+import type { SystemModule, SystemModuleOptions, SystemSetup } from "./api.ts";
 import { LiveProbes } from "./live_probes.ts";
-import { checkQuorum } from "./load_module.ts";
+import { checkModuleOptions, checkQuorum } from "./load_module.ts";
 
 /** The data folder in simulation, where each actor has its own disk. */
 const SIMULATED_FOLDER = "/data";
@@ -30,6 +31,8 @@ const SHUTDOWN_TIMEOUT_MS = 2_000;
 export interface SystemHost extends AsyncDisposable {
   readonly system: ActorSystem;
   readonly setup: SystemSetup;
+  /** The module's options for this run. */
+  readonly options: SystemModuleOptions;
   /** The quorum that the module states for this run, if any. */
   readonly quorum: number | undefined;
   readonly time: Omit<ClusterTime, "sleep">;
@@ -68,8 +71,12 @@ function createRoot({ root }: SystemModule, setup: SystemSetup): ActorDefinition
   return isDefinition(root) ? root as never : callWithSetup("root", root as () => never, setup);
 }
 
-function findQuorum({ options }: SystemModule, setup: SystemSetup): number | undefined {
-  const quorum = options?.quorum;
+function findOptions({ options = {} }: SystemModule, setup: SystemSetup): SystemModuleOptions {
+  if (typeof options !== "function") return options;
+  return callWithSetup("options", () => checkModuleOptions(options(setup)), setup);
+}
+
+function findQuorum({ quorum }: SystemModuleOptions, setup: SystemSetup): number | undefined {
   if (typeof quorum !== "function") return quorum;
   return callWithSetup("quorum", () => checkQuorum(quorum(setup)), setup);
 }
@@ -96,9 +103,16 @@ async function startSimulated(
 ): Promise<SystemHost> {
   const setup: SystemSetup = { seed, mode: "sim", folder: SIMULATED_FOLDER, params };
   const root = createRoot(module, setup);
-  const quorum = findQuorum(module, setup);
-  const { beginTogether: _beginTogether, quorum: _quorum, ...options } = module.options ?? {};
-  const world = await simulate({ ...options, seed, root, onEvent });
+  const options = findOptions(module, setup);
+  const quorum = findQuorum(options, setup);
+  const { beginTogether: _beginTogether, quorum: _quorum, ...simulation } = options;
+  const world = await createTestWorld({ ...simulation, seed, root, onEvent }, {
+    prepare(resources) {
+      resources.hasInstantEvents = true;
+      // The latency models the user's network, of which the registry is not a part.
+      if (options.latency !== undefined) resources.network.instantThread = REGISTRY_NAME;
+    },
+  });
   const { simulated } = internalsOf(world);
   simulated.resources.onUncaughtError = (error, thread) => {
     if (isAfterExit(error)) return;
@@ -111,6 +125,7 @@ async function startSimulated(
     system: world.system,
     simulated,
     setup,
+    options,
     quorum,
     time: {
       now: () => world.now,
@@ -135,16 +150,24 @@ async function startLive(
     if (kept === undefined) await rm(folder, { recursive: true, force: true });
   };
   const setup: SystemSetup = { seed, mode: "live", folder, params };
-  const { threads = {}, liveness = {}, latency } = module.options ?? {};
-  const live = new LiveProbes(module, onStrayError);
+  let options: SystemModuleOptions;
+  try {
+    options = findOptions(module, setup);
+  } catch (error) {
+    await removeFolder();
+    throw error;
+  }
+  const { threads = {}, liveness = {}, latency } = options;
+  const live = new LiveProbes(options, onStrayError);
   let system: ActorSystem;
   let quorum: number | undefined;
   try {
-    quorum = findQuorum(module, setup);
+    quorum = findQuorum(options, setup);
     const root = createRoot(module, setup);
-    const options = { root, threads, liveness, seed, onEvent: live.listen(onEvent) };
-    system = await createSystemOnThreads({ ...options, faults: true, onCrash: false }, {
+    const common = { root, threads, liveness, seed, onEvent: live.listen(onEvent) };
+    system = await createSystemOnThreads({ ...common, faults: true, onCrash: false }, {
       latencies: latency === undefined ? undefined : tabulateLatency(latency),
+      hasInstantRegistry: true,
       reportsMessages: true,
     });
   } catch (error) {
@@ -174,6 +197,7 @@ async function startLive(
   return {
     system,
     setup,
+    options,
     quorum,
     live,
     time: { now: () => system.now(), at, wait: (_what, work) => work },

@@ -4,7 +4,7 @@ import process from "node:process";
 import type { SystemEvent } from "../../actors/mod.ts";
 import { MESSAGE_POSTED } from "../../actors/runtime/core/posted_messages.ts";
 import { type ActorSystem, clockStart, threadClock } from "../../actors/runtime/mod.ts";
-import type { SystemModule } from "./api.ts";
+import type { SystemModuleOptions } from "./api.ts";
 import { LagMeter } from "../run/lag_meter.ts";
 import { LiveMessages, type SentMessage } from "./live_messages.ts";
 
@@ -22,7 +22,7 @@ export class LiveProbes implements Disposable {
   #lagMeter: LagMeter | undefined;
 
   /** @param onStrayError called for an uncaught error on the main thread */
-  constructor({ options = {} }: SystemModule, onStrayError: (error: unknown) => void) {
+  constructor(options: SystemModuleOptions, onStrayError: (error: unknown) => void) {
     this.ignoredOptions = SIMULATION_OPTIONS.filter((name) => options[name] !== undefined);
     this.#onStrayError = onStrayError;
     for (const name of STRAY_EVENTS) process.on(name, onStrayError);

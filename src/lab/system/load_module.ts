@@ -6,14 +6,15 @@ import "../../actors/testing/virtual/install.ts";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { isDefinition, toError } from "../../actors/mod.ts";
+import { InvalidOptionError, isDefinition, toError } from "../../actors/mod.ts";
 import { checkKeys, checkNumber } from "../../actors/validate.ts";
 import { importModule } from "../../actors/runtime/core/import_module.ts";
+import { checkLatency, type Latency } from "../../actors/simulation/network/latency.ts";
 import { NoScenarioError } from "../code/scenario.ts";
-import { BUILT_IN_CHECKS } from "../scenario/check_system.ts";
-import type { SystemModule } from "./api.ts";
+import { RESERVED_CHECKS } from "../scenario/check_system.ts";
+import type { SystemModule, SystemModuleOptions } from "./api.ts";
 
-const OPTIONS: readonly (keyof NonNullable<SystemModule["options"]>)[] = [
+const OPTIONS: readonly (keyof SystemModuleOptions)[] = [
   "threads",
   "liveness",
   "latency",
@@ -24,6 +25,9 @@ const OPTIONS: readonly (keyof NonNullable<SystemModule["options"]>)[] = [
   "beginTogether",
   "quorum",
 ];
+
+/** The random numbers with which a latency distribution is tried before a run. */
+const LATENCY_PROBES: readonly number[] = [0.001, 0.25, 0.5, 0.75, 0.999];
 
 /**
  * Imports the module at `given`, which may be relative to `folder`.
@@ -60,16 +64,46 @@ function checkExports(module: Readonly<Record<string, unknown>>): void {
   }
   for (const [name, check] of Object.entries(checks)) {
     if (typeof check !== "function") throw new TypeError(`checks.${name} must be a function`);
-    if ([...BUILT_IN_CHECKS, "faults-fired", "stat"].includes(name) || /\s/.test(name)) {
+    if ([...RESERVED_CHECKS, "faults-fired", "stat"].includes(name) || /\s/.test(name)) {
       throw new TypeError(`the check name "${name}" is reserved or contains a space. Rename it.`);
     }
   }
+  if (typeof options !== "function") checkModuleOptions(options);
+}
+
+/** @throws InvalidOptionError or TypeError if `options` are not valid options of a module */
+export function checkModuleOptions(options: unknown): SystemModuleOptions {
+  if (typeof options !== "object" || options === null || options instanceof Promise) {
+    throw new InvalidOptionError("options", options, "an object");
+  }
   checkKeys(options, OPTIONS);
-  const { beginTogether = false, quorum } = options as Readonly<Record<string, unknown>>;
+  const { beginTogether = false, quorum, latency, startLatency } = options as SystemModuleOptions;
   if (typeof beginTogether !== "boolean") {
     throw new TypeError("options.beginTogether must be true or false");
   }
   if (typeof quorum !== "function") checkQuorum(quorum);
+  if (latency !== undefined) checkDistribution(latency, "options.latency");
+  if (startLatency !== undefined) checkDistribution(startLatency, "options.startLatency");
+  return options;
+}
+
+/** Rejects a function of the run, which would otherwise mean no latency at all. */
+function checkDistribution(latency: Latency, option: string): void {
+  checkLatency(latency, option);
+  const explain = (problem: string): TypeError =>
+    new TypeError(
+      `${option} ${problem}. It must be a distribution, such as constant(5). To use parameters, ` +
+        "write: export const options = ({ params }) => ({ latency: constant(params.latency) }).",
+    );
+  for (const u of LATENCY_PROBES) {
+    let ms: unknown;
+    try {
+      ms = latency(u);
+    } catch (error) {
+      throw explain(`threw "${toError(error).message}"`);
+    }
+    if (typeof ms !== "number" || Number.isNaN(ms)) throw explain("did not return a number");
+  }
 }
 
 /** @throws InvalidOptionError unless `quorum` is a positive integer or undefined */

@@ -21,8 +21,9 @@ import type { ResolvedFault } from "../run/faults/resolve_fault.ts";
 import type { NamedSamples } from "../run/samples.ts";
 import { checkMode } from "../run/cluster/stage.ts";
 import type { Findings, Subject } from "../run/subject.ts";
-import { BUILT_IN_CHECKS } from "../scenario/check_system.ts";
+import { BUILT_IN_CHECKS, NO_ERRORS } from "../scenario/check_system.ts";
 import type { PlannedCheck, PlannedFault, Schedule } from "../scenario/schedule.ts";
+import { ActorErrors } from "./actor_errors.ts";
 import type { SystemModule, SystemRun } from "./api.ts";
 import { beginTogether } from "./begin_together.ts";
 import {
@@ -64,7 +65,7 @@ async function startRun(
 ): Promise<Experiment<SystemSubject>> {
   checkMode(options.mode);
   options.signal?.throwIfAborted();
-  const { module } = await loadSystemModule(path!);
+  const { module, path: modulePath } = await loadSystemModule(path!);
   const measurements = new SystemMeasurements();
   const recorder = new Recorder((line) => {
     measurements.observe(line);
@@ -73,11 +74,18 @@ async function startRun(
   const strays: unknown[] = [];
   const leader = new CurrentLeader();
   recorder.subscribe((event) => leader.observe(event));
+  const errors = new ActorErrors(modulePath);
+  let seq = 0;
+  recorder.subscribe((_event, latest) => seq = latest);
+  const record = nameEvents(recorder.see);
   const host = await startHost(module, { ...options, params: structuredClone(params) }, {
-    onEvent: nameEvents(recorder.see),
+    onEvent(event) {
+      record(event);
+      errors.observe(event, seq);
+    },
     onStrayError: (error) => strays.push(error),
   });
-  const subject = new SystemSubject(module, host, strays, leader, measurements);
+  const subject = new SystemSubject(module, host, strays, errors, leader, measurements);
   return await Experiment.begin(subject, recorder, options);
 }
 
@@ -89,6 +97,7 @@ export class SystemSubject implements Subject {
   readonly #module: SystemModule;
   /** Errors that the user's code left uncaught on the main thread. */
   readonly #strays: readonly unknown[];
+  readonly #errors: ActorErrors;
   readonly #leader: CurrentLeader;
   readonly #measurements: SystemMeasurements;
   readonly #matches = new MethodMatches(
@@ -106,12 +115,14 @@ export class SystemSubject implements Subject {
     module: SystemModule,
     host: SystemHost,
     strays: readonly unknown[],
+    errors: ActorErrors,
     leader: CurrentLeader,
     measurements: SystemMeasurements,
   ) {
     this.#module = module;
     this.host = host;
     this.#strays = strays;
+    this.#errors = errors;
     this.#leader = leader;
     this.#measurements = measurements;
     const { system } = host;
@@ -184,7 +195,7 @@ export class SystemSubject implements Subject {
       const { kind, by, to, method, at } = message;
       this.#matches.observe(message, at - this.#run.start);
       if (by === to || supervisors.has(by) || supervisors.has(to!)) return;
-      if (by === TEST && method === "begin" && this.#module.options?.beginTogether) return;
+      if (by === TEST && method === "begin" && this.host.options.beginTogether) return;
       const name = kind === "ask" || kind === "tell" ? method! : `${method}_reply`;
       this.#measurements.messages.add(name, at - this.#run.start);
     };
@@ -199,7 +210,7 @@ export class SystemSubject implements Subject {
   /** Calls the module's `work` function. Disposing of the result aborts `run.signal`. */
   startWork(): Disposable {
     const { system, enter } = this.host;
-    if (this.#module.options?.beginTogether) enter(() => beginTogether(system));
+    if (this.host.options.beginTogether) enter(() => beginTogether(system));
     this.#work = "running";
     this.host.enter(async () => await this.#module.work?.(this.#context)).then(
       () => this.#work = "returned",
@@ -219,8 +230,10 @@ export class SystemSubject implements Subject {
     const run = this.#run;
     await this.#unlessHalted(run.heal());
     const healedAt = run.now();
+    const isBuiltIn = (name: string): boolean =>
+      BUILT_IN_CHECKS.includes(name) && !Object.hasOwn(this.#module.checks ?? {}, name);
     const planned = schedule.checks.filter((check) =>
-      !BUILT_IN_CHECKS.includes(check.check) && !isThreshold(check)
+      !isBuiltIn(check.check) && !isThreshold(check)
     );
     const recovered = this.#awaitRecovery(healedAt + schedule.quiet);
     const own = await Promise.all(planned.map(async (check) => {
@@ -250,7 +263,10 @@ export class SystemSubject implements Subject {
       check: formatCheckName(threshold),
       ...evaluateStatistic([{ stats, checks: [workResult] }], threshold),
     }));
+    const wantsNoErrors = isListed(schedule, NO_ERRORS) && isBuiltIn(NO_ERRORS);
     const checks = [
+      // An actor's error comes first, because it often explains the other failures.
+      ...(wantsNoErrors ? [this.#errors.evaluate()] : []),
       ...own.map((result) =>
         result.verdict === "fail" && schedule.allow?.includes(result.check)
           ? excuseIfAllowed(result, schedule)
@@ -338,6 +354,7 @@ export class SystemSubject implements Subject {
   #stats(samples: NamedSamples): RunStats {
     const { journal } = this.#run.recorder;
     const { traced } = this.#history;
+    const errors = this.#errors.summary;
     const deadLetters = this.#measurements.deadLetters.summary;
     const unmatchedMethods = this.#matches.listUnmatched();
     const { live } = this.host;
@@ -354,6 +371,7 @@ export class SystemSubject implements Subject {
         operations: traced.length,
         answered: traced.filter(({ outcome }) => outcome === "ok").length,
         restarts: journal.filter(({ kind }) => kind === "supervisor.restart").length,
+        ...(errors && { errors }),
         ...(deadLetters && { deadLetters }),
         ...(live?.ignoredOptions.length && { ignoredOptions: live.ignoredOptions }),
         ...(unmatchedMethods.length > 0 && { unmatchedMethods }),
