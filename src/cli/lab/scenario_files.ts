@@ -3,7 +3,9 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { isCode, loadScenario, loadsTypeScript } from "../../lab/code/load_scenario.ts";
-import type { Schedule } from "../../lab/scenario/mod.ts";
+import type { MatrixSettings } from "../../lab/run_folder/layout.ts";
+import type { ReadScenario } from "../../lab/scenario/mod.ts";
+import { combineOverrides } from "../../lab/sweep/overrides.ts";
 import { codeOf, UsageError } from "../errors.ts";
 import { nearest, printable } from "../../actors/util/text.ts";
 import { resolveUserPath } from "../paths.ts";
@@ -47,14 +49,19 @@ export async function findScenarioFiles(args: readonly string[], cwd: string): P
  * Reads a scenario file that tests the user's own code. Such a file names the module under test in
  * its `system` key.
  *
+ * @param set the values of `--set`, which override those of the file
  * @throws UsageError if the file has no `system` key, or ScenarioError if the file is invalid
  */
-export async function readSystemScenario(file: string, cwd: string): Promise<Schedule> {
+export async function readSystemScenario(
+  file: string,
+  cwd: string,
+  set: MatrixSettings,
+): Promise<ReadScenario> {
   const path = resolveUserPath(cwd, file);
   const loaded = await isFolder(file, path) || isCode(path)
     ? undefined
-    : await loadScenario(path, { name: file });
-  if (loaded?.kind === "file" && loaded.schedule.system !== undefined) return loaded.schedule;
+    : await loadScenario(path, { name: file, set: await combineOverrides(set, {}) });
+  if (loaded?.kind === "file" && loaded.schedule.system !== undefined) return loaded;
   throw new UsageError(`${printable(file)} is not a scenario file with a "system" key`, {
     hint: "To fuzz the built-in cluster, omit the file.",
   });

@@ -19,6 +19,11 @@ import {
  */
 const DEPRECATED_CHOICES: readonly string[] = ["seed", "seed-literal"];
 
+/** Collects the values of a repeatable option. */
+export function collectValue(text: string, before: readonly string[] = []): readonly string[] {
+  return [...before, text];
+}
+
 /** Creates an option that accepts one of `choices` and lists those that are not deprecated. */
 export function choiceOption(
   flags: string,

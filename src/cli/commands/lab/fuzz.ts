@@ -23,8 +23,10 @@ import { describeTraceError } from "../../lab/trace_warning.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { printFuzzSummary, printMachinesFailure, withFuzzProgress } from "../../lab/fuzz_lines.ts";
 import { FuzzCoverage } from "../../lab/fuzz_coverage.ts";
+import { parseSetOptions } from "../../lab/matrix.ts";
+import { warningsText } from "../../lab/problems.ts";
 import { readSystemScenario } from "../../lab/scenario_files.ts";
-import { integerParser, parseMinutesOption } from "../../parser/parse_options.ts";
+import { collectValue, integerParser, parseMinutesOption } from "../../parser/parse_options.ts";
 import { jsonLine } from "../../text/json.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
 
@@ -45,6 +47,7 @@ interface FuzzOptions {
   readonly mutant?: string;
   readonly peers?: number;
   readonly faults?: readonly SystemFuzzKind[];
+  readonly set?: readonly string[];
   readonly bail?: boolean;
 }
 
@@ -73,6 +76,11 @@ export const fuzz: CliCommand = {
           KINDS.join(", ")
         } (default: the first five)`,
         parseKinds,
+      )
+      .option(
+        "--set <key=value>",
+        "override a value in the scenario file, such as params.nodes=7; repeatable",
+        collectValue,
       )
       .option(
         "--minutes <n>",
@@ -120,14 +128,14 @@ function parseKinds(text: string): readonly SystemFuzzKind[] {
 
 /** @throws UsageError if an option does not apply to the target (file or built-in cluster) */
 function checkCombination(options: object, hasFile: boolean): void {
-  const wrong = (hasFile ? ["machines", "peers", "mutant"] : ["faults"]).find((key) =>
+  const wrong = (hasFile ? ["machines", "peers", "mutant"] : ["faults", "set"]).find((key) =>
     key in options
   );
   if (wrong === undefined) return;
   throw new UsageError(
     hasFile
       ? `--${wrong} applies only to the built-in cluster. Remove the option or the file.`
-      : "--faults applies only to a scenario file with a system. Add the file.",
+      : `--${wrong} applies only to a scenario file with a system. Add the file.`,
   );
 }
 
@@ -147,9 +155,13 @@ function toSeedRange(
 
 async function runFuzz(options: FuzzOptions, context: CommandContext): Promise<number> {
   const { io, json, out } = context;
-  const { mutant, peers, faults } = options;
+  const { mutant, peers, faults, set = [] } = options;
   const [file] = context.args;
-  const scenario = file === undefined ? undefined : await readSystemScenario(file, io.cwd);
+  const read = file === undefined
+    ? undefined
+    : await readSystemScenario(file, io.cwd, parseSetOptions(set));
+  io.stderr.write(warningsText(read?.warnings ?? []));
+  const scenario = read?.schedule;
   const coverage = scenario && new FuzzCoverage(faults);
   const plan: FuzzPlan = {
     ...(scenario && { scenario }),
