@@ -22,7 +22,7 @@ import { formatQuantity } from "./display_units.ts";
 import { renderDistributionPanel } from "./distribution_charts.ts";
 import { renderFigureRow } from "./figure.ts";
 import { html, type Markup, section } from "./html.ts";
-import type { Palette } from "./palette.ts";
+import { type Palette, PLAIN } from "./palette.ts";
 import { PANEL_PLOT } from "./panel.ts";
 import type { ReportInput } from "./report_input.ts";
 import { capitalize, nameGroup, nameMetric, nameStat } from "./titles.ts";
@@ -69,7 +69,8 @@ export function renderDistributionsSection(
   figures: readonly StatValue[],
   palette: Palette,
 ): Markup | false {
-  const { results, settings } = input;
+  const { results, settings, schedule } = input;
+  const isSystem = schedule.system !== undefined;
   const recorded = listRecorded(results);
   const all = figures.flatMap(({ stat }) => lookUpStat(stat, recorded)?.metric ?? [])
     .filter(({ samples }) => samples !== FAILOVER.samples);
@@ -78,12 +79,12 @@ export function renderDistributionsSection(
   const charts = [...byBase].flatMap(([base, shared]) => {
     const sets = shared.map(({ name, samples }) => ({
       ...poolSamples(results.map(samples)),
-      name: nameGroup(splitGroup(name).group),
+      name: isSystem ? "all samples" : nameGroup(splitGroup(name).group),
     }));
     return renderDistributionPanel(sets, {
       title: `Distribution of ${nameMetric(base)}`,
       x: fitAxis(sets.flatMap(atLowerBounds), shared[0]!.unit, [PANEL_PLOT.x0, PANEL_PLOT.x1]),
-      styleOf: palette.ofPeers,
+      styleOf: isSystem ? () => PLAIN : palette.ofPeers,
       origin: pluralize(results.length, "run"),
       csv: () => sampleCsvLines(results, shared, settings),
     });

@@ -4,26 +4,36 @@ import type { Narration } from "../../p2p/cluster/events/narrate.ts";
 import { crashedBy } from "../../p2p/cluster/faults/reachability.ts";
 import { inOrder, type TraceLine } from "../results/run_result.ts";
 import { createLineDescriber } from "../system/describe_line.ts";
+import type { OperationData } from "../system/traced_history.ts";
 import type { TracedRun } from "./trace_digest.ts";
 
 /** Maximum number of messages, and of other history lines. Those nearest to the failure are kept. */
 const MAX_LINES = 2_000;
 
+/** The timeline's resolution. Each slot keeps a client's longest operation with each outcome. */
+const TIME_SLOTS = 500;
+
 const LANE_KINDS: ReadonlySet<string> = new Set(["actor.started", "actor.exited", "leader"]);
 
-interface HistoryRow {
+export interface HistoryRow {
   readonly line: TraceLine;
   readonly narration: Narration;
 }
 
-interface SystemDigest {
+export interface SystemDigest {
   /** The lines that start or end a bar in an actor's lane, sorted by time. */
   readonly laneLines: readonly TraceLine[];
+  /** The operations of the whole run, as far as the timeline can distinguish them. */
+  readonly operations: readonly TraceLine[];
   /** The earliest line of the history that shows a failure. */
   readonly culprit: TraceLine | undefined;
+  /** The time of the failure, or else of the first fault, or else 0. */
+  readonly focus: number;
   /** The part of the history that the report shows, sorted by time. */
   readonly rows: readonly HistoryRow[];
   readonly omittedRows: number;
+  /** The number of messages in the whole history. */
+  readonly messageCount: number;
 }
 
 /** @param evidence the `seq` numbers of the lines that show a failure */
@@ -34,30 +44,42 @@ export function digestSystemRun(
   const describe = createLineDescriber();
   const laneLines: TraceLine[] = [];
   const failures: TraceLine[] = [];
+  const longestBySlot = new Map<string, TraceLine>();
   for (const line of lines) {
+    if (line.kind === "lab.operation") {
+      const { client, outcome, begin } = line.data as OperationData;
+      const slot = `${client} ${outcome} ${Math.floor(line.t / result.ms * TIME_SLOTS)}`;
+      const rival = longestBySlot.get(slot)?.data as OperationData | undefined;
+      if (rival === undefined || begin < rival.begin) longestBySlot.set(slot, line);
+    }
     if (LANE_KINDS.has(line.kind) || crashedBy(line).length > 0) laneLines.push(line);
     if (evidence.has(line.seq) && describe(line) !== undefined) failures.push(line);
   }
   const [culprit] = inOrder(failures);
   const focus = culprit?.t ?? result.fired[0]?.at ?? 0;
-  return { laneLines: inOrder(laneLines), culprit, ...selectNearest(lines, focus) };
+  const history = selectNearest(lines, focus);
+  const kept = [...longestBySlot.values(), ...failures, ...history.rows.map(({ line }) => line)]
+    .filter(({ kind }) => kind === "lab.operation");
+  const operations = inOrder([...new Map(kept.map((line) => [line.seq, line])).values()]);
+  return { laneLines: inOrder(laneLines), operations, culprit, focus, ...history };
 }
 
 function selectNearest(
   lines: Iterable<TraceLine>,
   focus: number,
-): Pick<SystemDigest, "rows" | "omittedRows"> {
+): Pick<SystemDigest, "rows" | "omittedRows" | "messageCount"> {
   const describe = createLineDescriber();
   const distanceOf = ({ line }: HistoryRow): number => Math.abs(line.t - focus);
   const trim = (rows: HistoryRow[]): void =>
     void rows.sort((a, b) => distanceOf(a) - distanceOf(b)).splice(MAX_LINES);
   const messages: HistoryRow[] = [];
   const others: HistoryRow[] = [];
-  let count = 0;
+  let [count, messageCount] = [0, 0];
   for (const line of lines) {
     const narration = describe(line);
     if (narration === undefined) continue;
     count++;
+    if (line.kind === "lab.message") messageCount++;
     const rows = line.kind === "lab.message" ? messages : others;
     if (rows.push({ line, narration }) > 2 * MAX_LINES) trim(rows);
   }
@@ -65,5 +87,5 @@ function selectNearest(
   const rows = [...messages, ...others].sort((a, b) =>
     a.line.t - b.line.t || a.line.seq - b.line.seq
   );
-  return { rows, omittedRows: count - rows.length };
+  return { rows, omittedRows: count - rows.length, messageCount };
 }

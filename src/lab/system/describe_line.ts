@@ -4,18 +4,23 @@ import { printable } from "../../actors/util/text.ts";
 import { EVENTS } from "../../p2p/cluster/events/event_table.ts";
 import { type Narration, TraceNarrator } from "../../p2p/cluster/events/narrate.ts";
 import { ROOT_NAME } from "../../actors/runtime/core/system_api.ts";
+import { ROUTINE_METHODS } from "../../actors/simulation/trace/failure_trace.ts";
 import { formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
+import { TEST } from "../../actors/simulation/trace/trace_recorder.ts";
 import type { TraceLine } from "../results/run_result.ts";
 
 /** Returns a function that describes each line of one trace, or omits it by returning `undefined`. */
 export function createLineDescriber(): (line: TraceLine) => Narration | undefined {
   const story = new TraceNarrator();
+  const supervisors = new Set<unknown>([ROOT_NAME]);
   return (line) => {
     const { kind, data: { actor = "", ...data } = {} } = line;
+    if (kind === "actor.started" && data["kind"] === "supervisor") supervisors.add(actor);
+    if (kind === "lab.message" && isInternalCall(data, supervisors)) return undefined;
     if (kind.startsWith("lab.")) {
       const narration = story.describe(line);
-      return narration &&
-        { ...narration, peer: printable(String(data["client"] ?? data["from"] ?? "")) };
+      const peer = printable(String(data["client"] ?? data["from"] ?? ""));
+      return narration && { ...narration, text: narration.text + describeSendTime(line), peer };
     }
     const text = describeEvent(kind, actor, data);
     if (text === undefined) return undefined;
@@ -23,6 +28,23 @@ export function createLineDescriber(): (line: TraceLine) => Narration | undefine
     const peer = actor === ROOT_NAME ? "root" : printable(String(actor));
     return { text: printable(text), level: undefined, tone, peer };
   };
+}
+
+/** Faults call supervisors from the test's thread, and durable keys call their storage. */
+function isInternalCall(
+  { kind, from, to, method }: Readonly<Record<string, unknown>>,
+  supervisors: ReadonlySet<unknown>,
+): boolean {
+  if (kind === "refusal") return false;
+  return ROUTINE_METHODS.includes(method) || (from === TEST && supervisors.has(to)) ||
+    (to === TEST && supervisors.has(from));
+}
+
+/** A message is listed at its arrival, when the sender may already have crashed. */
+function describeSendTime({ t, data: { sent } = {} }: TraceLine): string {
+  if (typeof sent !== "number") return "";
+  const [then, now] = [sent, t].map((ms) => (ms / 1_000).toFixed(3));
+  return then === now ? "" : `, sent at ${then} s`;
 }
 
 /** Describes a lifecycle event or custom event. Returns undefined if the report omits it. */
@@ -39,5 +61,6 @@ function describeEvent(
   if (kind === "supervisor.start_failed") return `cannot start ${data["id"]}: ${data["error"]}`;
   // Show any other event only if its kind is not built in, which means that a user's actor emitted
   // it.
-  return EVENTS.has(kind) ? undefined : `emits ${kind} ${formatTraceValue(data)}`;
+  if (EVENTS.has(kind)) return undefined;
+  return `emits ${kind}${Object.keys(data).length > 0 ? ` ${formatTraceValue(data)}` : ""}`;
 }

@@ -104,6 +104,8 @@ export class SystemSubject implements Subject {
     () => this.#run.faults.fired,
     () => this.host.system.faults.actors(),
   );
+  /** The messages without a trace line. The simulation forgets its own entries in a long run. */
+  readonly #inFlight = new Set<TraceEntry>();
   readonly #workOver = new AbortController();
   #run!: Experiment;
   #history!: TracedHistory;
@@ -161,7 +163,11 @@ export class SystemSubject implements Subject {
     );
     const recorder = this.host.simulated?.recorder;
     if (recorder) {
-      recorder.onSend = this.#createMessageListener();
+      const count = this.#createMessageListener();
+      recorder.onSend = (entry) => {
+        count(entry);
+        if (entry.came === undefined && entry.lost === undefined) this.#inFlight.add(entry);
+      };
       // The messages of the start count, as its samples do.
       recorder.entries.filter(({ method }) => method !== undefined).forEach(recorder.onSend);
       recorder.onMessage = (entry) => this.#traceMessage(entry);
@@ -203,8 +209,17 @@ export class SystemSubject implements Subject {
 
   #traceMessage(entry: TraceEntry): void {
     const { kind, by, to, method, at, came } = entry;
-    const data = { kind, from: by, to, method, text: describeEntry(entry).slice(by.length + 1) };
-    this.#run.recorder.record((came ?? at) - this.#run.start, "lab.message", data);
+    const { start, recorder } = this.#run;
+    this.#inFlight.delete(entry);
+    recorder.record((came ?? at) - start, "lab.message", {
+      kind,
+      from: by,
+      to,
+      method,
+      text: describeEntry(entry).slice(by.length + 1),
+      sent: at - start,
+      ...(came === undefined && { undelivered: true }),
+    });
   }
 
   /** Calls the module's `work` function. Disposing of the result aborts `run.signal`. */
@@ -249,9 +264,7 @@ export class SystemSubject implements Subject {
     this.#history.close();
     const recorder = this.host.simulated?.recorder;
     if (recorder) recorder.onSend = recorder.onMessage = undefined;
-    for (const entry of recorder?.entries ?? []) {
-      if (entry.method !== undefined && !(entry.came ?? entry.lost)) this.#traceMessage(entry);
-    }
+    for (const entry of this.#inFlight) this.#traceMessage(entry);
     run.recorder.close();
     const work = this.#strays.length > 0 ? { error: this.#strays[0] } : this.#work;
     const measured = this.#measurements.finish(system.faults.actors(), run.end(), quorum);

@@ -5,6 +5,7 @@ import { InvalidOptionError } from "../../actors/mod.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import type { Markup } from "../../lab/report/html.ts";
 import { html, htmlPage } from "../../lab/report/html.ts";
+import { ROW_HEIGHT_PX, SequenceGrid } from "../../lab/report/sequence_grid.ts";
 import type { TraceLine } from "../../lab/run/mod.ts";
 import type { SeedFailedError, TraceEntry } from "../../actors/simulation/mod.ts";
 import type { CrashFailedError } from "../../actors/testing/every_crash.ts";
@@ -104,52 +105,29 @@ function buildHistory(entries: readonly TraceEntry[]): RunHistory {
   return history;
 }
 
-/** The height of an event row, and the maximum width of an actor lane. */
-const ROW_HEIGHT_PX = 22;
-const MAX_LANE_WIDTH_PX = 96;
-/** The total width that the lanes share. No lane is narrower than `MIN_LANE_WIDTH_PX`. */
-const TOTAL_LANES_WIDTH_PX = 600;
-const MIN_LANE_WIDTH_PX = 24;
-
 /**
  * Renders the sequence diagram as HTML and SVG, with a lane per actor and a row per event. The
  * causes of the last event are highlighted.
  */
 function renderDiagram(history: RunHistory): Markup {
   const { peers, lines } = history;
-  const lane = Math.max(
-    MIN_LANE_WIDTH_PX,
-    Math.min(MAX_LANE_WIDTH_PX, Math.floor(TOTAL_LANES_WIDTH_PX / peers.length)),
-  );
-  const [width, height] = [peers.length * lane, lines.length * ROW_HEIGHT_PX];
+  const grid = new SequenceGrid(peers.length, lines.length);
+  const { laneWidth, width, height } = grid;
   const rows = new Map(lines.map(({ seq }, row) => [seq, row]));
   const arrivals = new Map(
     lines.flatMap(({ kind, seq, data }) =>
       kind === "message.received" ? [[history.sent(data?.["mid"])?.seq, seq]] : []
     ),
   );
-  const x = (peer: number): number => (peer + 0.5) * lane;
-  const y = (seq: number): number => (rows.get(seq)! + 0.5) * ROW_HEIGHT_PX;
   const led = new Set(getCausalChain(history, lines.at(-1)!.seq).map(({ seq }) => seq));
   const marked = (seq: number): Markup => html`data-seq="${seq}" class="${led.has(seq) && "led"}"`;
   const arrows = history.messages.all.map(({ seq, from, to }) => {
     const arrival = arrivals.get(seq);
-    // The arrow of a message that never arrived stops partway and ends in a cross.
-    const end = arrival === undefined
-      ? `l${Math.sign(to - from) * lane / 2} ${ROW_HEIGHT_PX / 3}m-3-3l6 6m0-6l-6 6`
-      : `${from === to ? `Q${x(to) + lane / 2} ${y(seq) + ROW_HEIGHT_PX / 2} ` : "L"}${x(to)} ${
-        y(arrival)
-      }`;
-    return html`
-      <path ${marked(arrival ?? seq)} d="M${x(from)} ${y(seq)}${end}" ${arrival !== undefined &&
-        html`
-          marker-end="url(#head)"
-        `} />
-    `;
+    const end = { lane: to, row: arrival === undefined ? undefined : rows.get(arrival) };
+    return grid.drawArrow({ lane: from, row: rows.get(seq)! }, end, marked(arrival ?? seq));
   });
-  const dots = lines.map(({ seq, kind, peer }) =>
-    kind !== "message.received" &&
-    html`<circle ${marked(seq)} cx="${x(peers.indexOf(peer!))}" cy="${y(seq)}" r="3" />`
+  const dots = lines.map(({ seq, kind, peer }, row) =>
+    kind !== "message.received" && grid.drawDot({ lane: peers.indexOf(peer!), row }, marked(seq))
   );
   const words = lines.map(({ seq, t, kind, cause, peer, data = {} }) => {
     const before = kind === "message.received" ? history.sent(data["mid"])?.seq : cause;
@@ -160,12 +138,10 @@ function renderDiagram(history: RunHistory): Markup {
     `;
   });
   return html`
-    <div class="diagram" style="--lane:${lane}px;--row:${ROW_HEIGHT_PX}px;--width:${width}px">
+    <div class="diagram" style="--lane:${laneWidth}px;--row:${ROW_HEIGHT_PX}px;--width:${width}px">
       <div class="names">${peers.map((name) => html`<span title="${name}">${name}</span>`)}</div>
       <svg width="${width}" height="${height}" aria-hidden="true">
-        <marker id="head" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="9" markerHeight="9" markerUnits="userSpaceOnUse" orient="auto"><polygon points="0,0 8,4 0,8" /></marker>
-        ${peers.map((_, peer) => html`<line x1="${x(peer)}" x2="${x(peer)}" y2="${height}" />`)}
-        ${arrows}${dots}
+        ${grid.drawLanes()}${arrows}${dots}
       </svg>
       <div class="rows">${words}</div>
     </div>

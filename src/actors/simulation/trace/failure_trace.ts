@@ -45,7 +45,7 @@ const LINES_BEFORE_CRASH = 4;
 /** The number of the crashed actor's own lines that are shown after an older crash. */
 const LINES_AFTER_CRASH = 12;
 /** Internal calls that explain nothing about the user's code, unless they fail. */
-const ROUTINE_METHODS: readonly unknown[] = [
+export const ROUTINE_METHODS: readonly unknown[] = [
   LOAD_METHOD,
   OUTCOME_METHOD,
   "holdRestart",

@@ -91,7 +91,7 @@ export interface LabEventMap {
   };
   /**
    * In a simulated scenario with `system`, a message was handled, lost, or still undelivered at the
-   * end. `kind` is `ask`, `tell`, `answer` or `refusal`.
+   * end. `kind` is `ask`, `tell`, `answer` or `refusal`. `sent` is the time of sending.
    */
   "lab.message": {
     /** `ask`, `tell`, `answer` or `refusal`. */
@@ -104,6 +104,10 @@ export interface LabEventMap {
     readonly method: string | undefined;
     /** A description of the message and of what happened to it. */
     readonly text: string;
+    /** The time of sending, in milliseconds since the start of the run. Older traces lack it. */
+    readonly sent?: number;
+    /** Set if the receiver never handled the message. */
+    readonly undelivered?: true;
   };
   /** A peer arrived, and started a download that has `arrivals` in the scenario's workload. */
   "lab.arrival": {

@@ -1,0 +1,190 @@
+// Converts the history of a user's system to the steps of a sequence diagram, and puts them in rows.
+
+import { ROOT_NAME } from "../../actors/runtime/core/system_api.ts";
+import { TEST } from "../../actors/simulation/trace/trace_recorder.ts";
+import { printable } from "../../actors/util/text.ts";
+import type { LabEventMap } from "../../p2p/cluster/events/fault_events.ts";
+import { crashedBy } from "../../p2p/cluster/faults/reachability.ts";
+import type { FiredFault, TraceLine } from "../results/run_result.ts";
+import type { HistoryRow, SystemDigest } from "./system_digest.ts";
+
+type MessageData = LabEventMap["lab.message"];
+
+/** Absorbs the rounding error of a time that is relative to the start of the run. */
+const TIME_TOLERANCE_MS = 1e-3;
+
+/** Something that happens in one instant. Times are milliseconds since the start of the run. */
+export interface Step {
+  readonly kind: "send" | "arrival" | "event" | "crash" | "start" | "fault" | "failure";
+  readonly t: number;
+  /** Orders the steps of one instant. */
+  readonly seq: number;
+  /** The actors on whose lanes the step is marked. */
+  readonly actors: readonly string[];
+  /** The name of the method or event. Only steps with the same label can share a row. */
+  readonly label: string;
+  /** What the actors do, such as `emits`. Absent if `detail` is a whole sentence. */
+  readonly verb?: string;
+  readonly detail: string;
+  /** Set for a `send`. */
+  readonly message?: {
+    readonly to: string;
+    readonly isReply: boolean;
+    /** Absent if the message never arrived. */
+    readonly arrival: Step | undefined;
+  };
+}
+
+/** Returns the steps of a run. A message is one `send` step, which holds its arrival. */
+export function listSteps(
+  { rows, laneLines, culprit }: Pick<SystemDigest, "rows" | "laneLines" | "culprit">,
+  fired: readonly FiredFault[],
+  until: number,
+): Step[] {
+  const lifecycle = listCrashesAndStarts(laneLines);
+  const crashes = lifecycle.filter(({ kind }) => kind === "crash");
+  const messages = omitCallsOfChecks(rows.filter(({ line }) => line.kind === "lab.message"), until);
+  return [
+    ...lifecycle,
+    ...messages.map(({ line }) => toSend(line, crashes)),
+    ...rows.flatMap((row) => toNote(row, fired, row.line.seq === culprit?.seq) ?? []),
+  ];
+}
+
+/** An actor is down from its crash, although its exit is reported later. */
+function listCrashesAndStarts(lines: readonly TraceLine[]): Step[] {
+  const steps: Step[] = [];
+  const down = new Set<string>();
+  for (const line of lines) {
+    const { kind, t, seq, data: { actor, reason } = {} } = line;
+    const add = (kind: Step["kind"], name: string, verb: string, detail: string = ""): void =>
+      void steps.push({ kind, t, seq, actors: [name], label: verb, verb, detail });
+    for (const name of crashedBy(line)) {
+      if (!down.has(name)) add("crash", name, "crashes");
+      down.add(name);
+    }
+    if (typeof actor !== "string" || actor === ROOT_NAME) continue;
+    if (kind === "actor.started" && down.delete(actor)) add("start", actor, "restarts");
+    if (kind !== "actor.exited" || down.has(actor)) continue;
+    add("crash", actor, "exits", printable(`(${reason})`));
+    down.add(actor);
+  }
+  return steps;
+}
+
+/** Omits the asks of the test after `until`, and their replies, because checks poll the actors. */
+function omitCallsOfChecks(messages: readonly HistoryRow[], until: number): HistoryRow[] {
+  const polled = new Set<string>();
+  return messages.filter(({ line }) => {
+    const { kind, from, to, method, sent = line.t } = line.data as MessageData;
+    if (sent < until - TIME_TOLERANCE_MS) return true;
+    if (to === TEST) return !polled.has(`${from} ${method}`);
+    if (from !== TEST || kind !== "ask") return true;
+    polled.add(`${to} ${method}`);
+    return false;
+  });
+}
+
+function toSend({ t, seq, data }: TraceLine, crashes: readonly Step[]): Step {
+  const { kind, from, to = "", method = "", text, sent = t, undelivered } = data as MessageData;
+  const isReply = kind === "answer" || kind === "refusal";
+  const label = printable(isReply ? `${method} ${kind === "answer" ? "reply" : "error"}` : method);
+  // The text names the receiver before the content, and ends with the fate of a missing message.
+  const start = text.indexOf(": ", text.indexOf(to) + to.length) + 2;
+  const content = printable(text.slice(start, undelivered && text.lastIndexOf(" (")));
+  const arrival: Step | undefined = undelivered
+    ? undefined
+    : { kind: "arrival", t, seq, actors: [to], label, verb: "receives", detail: label };
+  // The line of a message is written on arrival, but the sender sent it before it crashed.
+  const crash = crashes.find((step) => step.t === sent && step.actors[0] === from);
+  return {
+    kind: "send",
+    t: sent,
+    seq: Math.min(seq, crash?.seq ?? seq) - 0.5,
+    actors: [from],
+    label,
+    detail: isReply ? `${label}: ${content}` : content,
+    message: { to, isReply, arrival },
+  };
+}
+
+/** Returns the step of a fault, an emitted event or the line that failed a check. */
+function toNote(
+  { line: { kind, t, seq, data = {} }, narration: { peer, text } }: HistoryRow,
+  fired: readonly FiredFault[],
+  isCulprit: boolean,
+): Step | undefined {
+  if (text.startsWith("emits ")) {
+    const label = printable(String(kind === "sample" ? data["name"] ?? kind : kind));
+    const [actors, detail] = [[String(data["actor"])], text.slice("emits ".length)];
+    return { kind: "event", t, seq, actors, label, verb: "emits", detail };
+  }
+  // An exit already has a step.
+  if (isCulprit && kind !== "actor.exited") {
+    return { kind: "failure", t, seq, actors: [], label: text, detail: `${peer} ${text}` };
+  }
+  if (kind !== "lab.fault" && kind !== "lab.undone") return undefined;
+  // A crash and its end already have steps.
+  const fault = fired.find(({ id }) => id === data["id"]);
+  if (fault === undefined || fault.verb === "crash") return undefined;
+  return { kind: "fault", t, seq, actors: fault.peers, label: text, detail: text };
+}
+
+/**
+ * Sorts steps and their arrivals into rows. Steps of the same kind, label and millisecond share a
+ * row, unless that would change the order of an actor's steps or put an arrival beside its send.
+ */
+export function arrangeRows(steps: readonly Step[]): Step[][] {
+  const all = steps.flatMap((
+    step,
+  ) => [step, ...step.message?.arrival ? [step.message.arrival] : []]);
+  const rows: Step[][] = [];
+  const lastRowOf = new Map<string, number>();
+  /** The first row that an arrival may have. */
+  const floors = new Map<Step | undefined, number>();
+  for (const step of all.sort((a, b) => a.t - b.t || a.seq - b.seq)) {
+    const floor = Math.max(
+      floors.get(step) ?? 0,
+      ...step.actors.map((actor) => lastRowOf.get(actor) ?? 0),
+    );
+    let row = rows.findIndex(([first], i) => i >= floor && canShareRow(first!, step));
+    if (row === -1) row = rows.push([]) - 1;
+    rows[row]!.push(step);
+    for (const actor of step.actors) lastRowOf.set(actor, row);
+    floors.set(step.message?.arrival, row + 1);
+  }
+  return rows;
+}
+
+function canShareRow(a: Step, b: Step): boolean {
+  return a.kind === b.kind && a.label === b.label && Math.round(a.t) === Math.round(b.t) &&
+    isLost(a) === isLost(b);
+}
+
+export function isLost({ message }: Step): boolean {
+  return message !== undefined && message.arrival === undefined;
+}
+
+/** Returns the actors on whose lanes a step begins or ends. */
+export function listActors({ actors, message }: Step): readonly string[] {
+  return message === undefined ? actors : [...actors, message.to];
+}
+
+/** Describes the steps of a row in one line, such as `a, b emit ready` or `a → b, c: ping()`. */
+export function describeRow(steps: readonly Step[]): string {
+  const { verb, message } = steps[0]!;
+  const details = [...new Set(steps.map(({ detail }) => detail))].join(", ");
+  const actors = [...new Set(steps.flatMap(({ actors }) => actors))];
+  if (message !== undefined) {
+    const receivers = [...new Set(steps.map(({ message }) => message!.to))];
+    const fate = message.arrival === undefined ? " (never arrives)" : "";
+    return `${formatNames(actors)} → ${formatNames(receivers)}${fate}: ${details}`;
+  }
+  if (verb === undefined) return details;
+  const agreeing = actors.length === 1 ? verb : verb.replace(/(?<=sh)es$|s$/, "");
+  return `${formatNames(actors)} ${agreeing} ${details}`.trimEnd();
+}
+
+function formatNames(names: readonly string[]): string {
+  return names.length <= 3 ? printable(names.join(", ")) : `${names.length} actors`;
+}

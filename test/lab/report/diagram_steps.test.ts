@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { selectExcerpt } from "../../../src/lab/report/diagram_excerpt.ts";
+import {
+  arrangeRows,
+  describeRow,
+  listSteps,
+  type Step,
+} from "../../../src/lab/report/diagram_steps.ts";
+import { digestSystemRun } from "../../../src/lab/report/system_digest.ts";
+import type { TraceLine } from "../../../src/lab/results/run_result.ts";
+
+type Line = Pick<TraceLine, "t" | "kind" | "data">;
+
+function message(from: string, to: string, sent: number, t?: number, kind = "tell"): Line {
+  const text = kind === "answer" ? `replies to ${to}'s m: 7` : `${kind}s ${to}: m()`;
+  const fate = t === undefined ? { text: `${text} (message lost)`, undelivered: true } : { text };
+  return {
+    t: t ?? sent,
+    kind: "lab.message",
+    data: { kind, from, to, method: "m", sent, ...fate },
+  };
+}
+
+const emit = (actor: string, t: number, kind = "e"): Line => ({ t, kind, data: { actor } });
+const crash = (t: number, ...peers: string[]): Line => ({
+  t,
+  kind: "fault.crash",
+  data: { peers },
+});
+const exit = (actor: string, t: number): Line => (
+  { t, kind: "actor.exited", data: { actor, reason: "error: x" } }
+);
+
+function toSteps(list: readonly Line[], evidence: number[] = []): Step[] {
+  const lines = list.map((line, seq) => ({ v: 1 as const, seq, ...line }));
+  const run = { why: "", result: { ms: 1_000, fired: [], checks: [] }, lines };
+  return listSteps(digestSystemRun(run, new Set(evidence)), [], 100);
+}
+
+const ROWS: Record<string, [Line[], string[]]> = {
+  "merges like steps of one millisecond": [
+    [message("a", "b", 1, 5), message("a", "c", 1.2, 5.2), emit("b", 5.3), emit("c", 5.4)],
+    ["a → b, c: m()", "b, c receive m", "b, c emit e"],
+  ],
+  "separates other times, other names and lost messages": [
+    [emit("a", 1), emit("b", 1, "f"), emit("c", 2), message("a", "b", 3, 4), message("a", "c", 3)],
+    [
+      "a emits e",
+      "b emits f",
+      "c emits e",
+      "a → b: m()",
+      "a → c (never arrives): m()",
+      "b receives m",
+    ],
+  ],
+  "keeps the order of an actor's steps": [
+    [emit("a", 1), emit("b", 1, "f"), emit("b", 1)],
+    ["a emits e", "b emits f", "b emits e"],
+  ],
+  "puts an arrival after its send, also without latency": [
+    [message("a", "b", 0, 1), message("c", "d", 1, 1)],
+    ["a → b: m()", "b receives m", "c → d: m()", "d receives m"],
+  ],
+  "puts a send before a crash of the same instant": [
+    [crash(1, "a"), message("a", "b", 1, 5)],
+    ["a → b: m()", "a crashes", "b receives m"],
+  ],
+  "shows one step for a crash and its exit, and no first start": [
+    [
+      emit("a", 0, "actor.started"),
+      crash(1, "a", "b"),
+      exit("a", 2),
+      exit("c", 3),
+      emit("a", 4, "actor.started"),
+    ],
+    ["a, b crash", "c exits (error: x)", "a restarts"],
+  ],
+  "counts more than three actors": [
+    ["a", "b", "c", "d"].map((actor) => emit(actor, 1)),
+    ["4 actors emit e"],
+  ],
+  "omits the asks of checks, but not a late reply to the workload": [
+    [
+      message("test", "a", 99, 101, "ask"),
+      message("test", "b", 100, 101, "ask"),
+      message("a", "test", 102, 103, "answer"),
+      message("b", "test", 102, 103, "answer"),
+    ],
+    ["test → a: m()", "a receives m", "a → test: m reply: 7", "test receives m reply"],
+  ],
+};
+
+for (const [title, [lines, expected]] of Object.entries(ROWS)) {
+  test(`arrangeRows() ${title}`, () => {
+    assert.deepEqual(arrangeRows(toSteps(lines)).map(describeRow), expected);
+  });
+}
+
+test("listSteps() shows the operation that failed a check, and an exit only once", () => {
+  const data = { client: "c", call: "get()", begin: 0, outcome: "ok", result: "1" };
+  const describe = (line: Line) => arrangeRows(toSteps([line], [0])).map(describeRow);
+  assert.deepEqual(describe({ t: 1, kind: "lab.operation", data }), ["c get() -> 1"]);
+  assert.deepEqual(describe(exit("a", 1)), ["a exits (error: x)"]);
+});
+
+test("selectExcerpt() keeps the steps and actors that are nearest to the focus", () => {
+  const steps = toSteps([
+    emit("x", 50),
+    message("a", "b", 10, 52),
+    emit("a", 55),
+    message("b", "c", 70, 80),
+  ]);
+  const select = (limits: object) => {
+    const all = { lanes: 4, rows: 6, steps: 4, ...limits };
+    const { actors, rows, omittedActors, radius } = selectExcerpt(steps, 50, all);
+    return [actors.join(""), rows.length, omittedActors, radius];
+  };
+  assert.deepEqual(select({}), ["abcx", 6, 0, undefined]);
+  assert.deepEqual(select({ rows: 5 }), ["abcx", 4, 0, 20]);
+  assert.deepEqual(select({ steps: 2 }), ["abcx", 3, 0, 5]);
+  assert.deepEqual(select({ lanes: 2 }), ["ab", 3, 2, undefined]);
+});

@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { moduleUrl } from "../../../src/actor.ts";
+import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
+import { renderSystemRun } from "../../../src/lab/report/system_run.ts";
+import type { TracedRun } from "../../../src/lab/report/trace_digest.ts";
+import { costly } from "../../support/costly.ts";
+
+const SYSTEM = JSON.stringify(fileURLToPath(moduleUrl("./ticker.ts", import.meta.url)));
+
+async function run(faults: string, count = 2, more = "") {
+  const until = 100 * count + 300;
+  const { schedule } = await parseScenario(
+    `scenario: s\nsystem: ${SYSTEM}\nparams: { count: ${count} }\nfaults: [${faults}]
+until: ${until}ms\n${more}`,
+    { folder: "." },
+  );
+  const lines: TraceLine[] = [];
+  const onLine = (line: TraceLine) => void lines.push(line);
+  const result = await runSchedule(schedule, { seed: 1, mode: "sim", onLine });
+  return { lines, result, page: render({ result, lines }, until) };
+}
+
+function render(run: Omit<TracedRun, "why">, until?: number): string {
+  return renderSystemRun({ why: "the only run", ...run }, until).text;
+}
+
+function sectionOf(page: string, id: string): string {
+  return new RegExp(`<section id="${id}">[^]*?</section>`).exec(page)?.[0] ?? "";
+}
+
+/** Returns the description beside each row of the diagram. */
+function listRows(page: string): string[] {
+  const rows = sectionOf(page, "messages").matchAll(/class="step-[^]*?<\/title><text[^>]*>(.*?)</g);
+  return [...rows].map(([, text]) => text!);
+}
+
+test("the diagram shows sends, arrivals, events, crashes and lost messages in order", async () => {
+  const { page } = await run("{ at: 140ms, do: crash, who: b, for: 100ms }");
+  assert.deepEqual(listRows(page), [
+    "test → a: send(1)",
+    "a receives send",
+    "a → b: take(1)",
+    "b receives take",
+    "b emits &lt;took&gt; { n: 1 }",
+    "test → a: send(2)",
+    "a receives send",
+    "a → b (never arrives): take(2)",
+    "b crashes",
+    "b restarts",
+  ]);
+  const diagram = sectionOf(page, "messages");
+  assert.equal(diagram.match(/marker-end/g)!.length, 3);
+  assert.match(diagram, /a → b: take\(1\), sent at 0\.030 s, arrived at 0\.060 s/);
+  assert.match(diagram, /Shown: 4 of 8 messages\. Omitted: the calls of the checks\./);
+  assert.match(diagram, /data-save="messages\.svg"/);
+  assert.ok(!page.includes("<took>"), "names stay text");
+});
+
+test("the diagram shows a link fault, and ends with the failed check", async () => {
+  const fault = "{ at: 10ms, do: link, who: a, to: b, duplicate: 100%, for: 50ms }";
+  const { page } = await run(fault, 1);
+  assert.match(listRows(page).join("\n"), /^link .*\n[^]*take\(1\) \(duplicate\)\n.* is over$/m);
+  assert.match(sectionOf(page, "messages"), />The check unique fails: the check returned false</);
+});
+
+test("a message of a crashed actor is shown with its time of sending", async () => {
+  const { page } = await run("{ at: 45ms, do: crash, who: a, for: 100ms }", 1);
+  const history = sectionOf(page, "history");
+  assert.match(history, /0\.060 s<\/td>\s*<td>a<\/td>\s*<td>tells b: take\(1\), sent at 0\.030 s</);
+  assert.doesNotMatch(history, /holdRestart|releaseRestart/);
+  const bar = /<rect class="up" x="130"[^>]* width="([\d.]+)"[^>]*><title>[^<]*until it crashes/;
+  const crash = /<rect class="fault" x="([\d.]+)"/;
+  assert.equal(130 + Number(bar.exec(page)![1]), Number(crash.exec(page)![1]));
+});
+
+test("the diagram of a long run shows the part around the first fault", async () => {
+  const { page } = await run("{ at: 3s, do: pause, who: b, for: 10ms }", 60);
+  const rows = listRows(page);
+  assert.ok(rows.length <= 100 && rows.includes("a → b: take(31)"), rows.join("\n"));
+  assert.match(
+    page,
+    /of 124 messages\. Omitted: the time before 2\.\d+ s, the time after 3\.\d+ s/,
+  );
+});
+
+costly.test("a message that a crash destroys stays in the trace of a very long run", async () => {
+  const { lines } = await run("{ at: 40ms, do: crash, who: b }", 3_500);
+  const missing = lines.filter(({ data }) => data?.["undelivered"]);
+  assert.deepEqual(missing.map(({ data }) => data!["method"]), ["take"]);
+});
+
+test("a trace without times of sending has a timeline and a history, but no diagram", async () => {
+  const { result, lines } = await run("{ at: 140ms, do: crash, who: b }");
+  const old = lines.map(({ data: { sent: _, undelivered: __, ...data } = {}, ...line }) => ({
+    ...line,
+    data,
+  }));
+  const page = render({ result, lines: old });
+  assert.equal(sectionOf(page, "messages"), "");
+  assert.match(sectionOf(page, "history"), />tells b: take\(1\)</);
+  assert.match(sectionOf(page, "timeline"), /data-lane="b"/);
+});
+
+test("the timeline shows operations that the history omits", () => {
+  const lines = Array.from({ length: 2_500 }, (_, t): TraceLine => {
+    const data = { client: "c", call: `get(${t})`, begin: t, outcome: "ok", result: "" };
+    return { v: 1, seq: t, t: t + 1, kind: "lab.operation", data };
+  });
+  const long = { client: "c", call: "slow()", begin: 2_100, outcome: "ok", result: "" };
+  lines.push({ v: 1, seq: 2_500, t: 2_402, kind: "lab.operation", data: long });
+  const page = render({ result: { ms: 2_500, fired: [], checks: [] }, lines });
+  assert.doesNotMatch(sectionOf(page, "history"), /get\(249\d\)|slow/);
+  assert.match(sectionOf(page, "timeline"), /slow\(\)[^]*get\(249\d\)/);
+});
