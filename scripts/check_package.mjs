@@ -242,11 +242,11 @@ function checkInstallations(tarball) {
     ...Array(2).fill("actors/runtime/core/import_module"),
     ...Array(2).fill("actors/runtime/threads/run_script"),
     ...Array(2).fill("actors/testing/virtual/bundles"),
-    "lab/sweep/resolve_import",
+    "lab/sweep/runtime_resolvers",
   ];
   const knownResolutions = [
     "actors/testing/virtual/deno_scopes",
-    ...Array(2).fill("lab/sweep/resolve_import"),
+    ...Array(2).fill("lab/sweep/runtime_resolvers"),
   ];
   const known = [
     ...knownImports.map((file) => `unanalyzable-dynamic-import src/${file}.ts`),

@@ -1,7 +1,8 @@
 // Finds and hashes the files that a user's module can load.
 
 import { basename, resolve } from "node:path";
-import { listPossiblePaths, resolveImport } from "./resolve_import.ts";
+import { DenoScopes } from "../../actors/testing/virtual/deno_scopes.ts";
+import { type ImportTargets, listPossiblePaths, resolveImport } from "./resolve_import.ts";
 import { scanImports, type ScannedImports } from "./scan_imports.ts";
 import { hashText, SourceFile } from "./source_file.ts";
 
@@ -77,7 +78,8 @@ export class CodeSnapshots {
   readonly #byPath = new Map<string, SourceFile | undefined>();
   readonly #scans = new Map<SourceFile, ScannedImports>();
   /** The results of `resolveImport()`, by importer and specifier. */
-  readonly #resolved = new Map<string, Promise<string[] | "package">>();
+  readonly #resolved = new Map<string, Promise<ImportTargets>>();
+  readonly #scopes = new DenoScopes();
 
   take(path: string, params: Readonly<Record<string, unknown>> = {}): Promise<CodeSnapshot> {
     return this.#take(path, { values: Object.values(params) });
@@ -111,7 +113,7 @@ export class CodeSnapshots {
     // The target of a literal `import()` may be optional.
     const required = [...statics, ...dynamic.filter(({ specifier }) => specifier.includes("${"))];
     const missing = required.find(({ isFound }) => !isFound)?.specifier;
-    const target = scan.hasComputedImport ? "a computed path" : missing && `"${missing}"`;
+    const target = describeUnknownTarget(scan, missing);
     const scripts = scan.namedScripts.flatMap((name) => fillPlaceholders(name, values));
     return {
       certain: listFiles(statics.filter(({ files }) => files.length === 1)),
@@ -134,12 +136,15 @@ export class CodeSnapshots {
     const targets = await Promise.all(
       fillPlaceholders(specifier, values).map((name) => {
         const key = `${importer.path}\0${name}`;
-        if (!this.#resolved.has(key)) this.#resolved.set(key, resolveImport(name, importer));
+        if (!this.#resolved.has(key)) {
+          this.#resolved.set(key, resolveImport(name, importer, this.#scopes));
+        }
         return this.#resolved.get(key)!;
       }),
     );
-    const files = this.#read(targets.flatMap((target) => target === "package" ? [] : target));
-    return { specifier, files, isFound: files.length > 0 || targets.includes("package") };
+    const files = this.#read(targets.flatMap(({ paths }) => paths));
+    const isFound = files.length > 0 || targets.some(({ isPackage }) => isPackage);
+    return { specifier, files, isFound };
   }
 
   /** Returns the files that exist among `paths`. The paths of one file share a `SourceFile`. */
@@ -161,6 +166,16 @@ interface Import {
   readonly files: readonly SourceFile[];
   /** Also true for a package. */
   readonly isFound: boolean;
+}
+
+/** @param missing a specifier that refers to neither a file nor a package */
+function describeUnknownTarget(
+  scan: ScannedImports,
+  missing: string | undefined,
+): string | undefined {
+  if (scan.hasComputedImport) return "a computed path";
+  if (scan.hasIndirectRequire) return "files through an indirect require()";
+  return missing && `"${missing}"`;
 }
 
 function listFiles(imports: readonly Import[]): SourceFile[] {

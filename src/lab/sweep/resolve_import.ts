@@ -1,11 +1,11 @@
 // Lists the files of the user's project to which a specifier can refer.
 
-import module from "node:module";
 import { dirname, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { normalizeModuleUrl } from "../../actors/runtime/core/load_counts.ts";
-import { RUNTIME } from "../../actors/runtime/core/platform.ts";
-import { resolveInScope } from "../../actors/testing/virtual/deno_scopes.ts";
+import type { DenoScopes } from "../../actors/testing/virtual/deno_scopes.ts";
+import { resolveForImport, resolveForRequire } from "./runtime_resolvers.ts";
+import { isRelative } from "./scan_imports.ts";
 import type { SourceFile } from "./source_file.ts";
 
 /** The folders of troupe's own modules, in the source or the built layout. */
@@ -24,8 +24,16 @@ export const PACKAGE_URL_PARTS: readonly string[] = [
   "/npm/registry.",
 ];
 
-/** troupe, or a URL with a scheme such as `node:`, `npm:` or `https:`. */
-const PACKAGE_SPECIFIER = /^(?:(?!file:)\w{2,}:|troupe(?:\/|$))/;
+/** A saved run records troupe's version, so the location of troupe does not matter. */
+const OWN_SPECIFIER = /^troupe(?:\/|$)/;
+
+/** What a specifier can refer to. */
+export interface ImportTargets {
+  /** The possible files in the project. They may not exist. */
+  readonly paths: readonly string[];
+  /** Whether the specifier can refer to troupe, or to a built-in, installed or remote module. */
+  readonly isPackage: boolean;
+}
 
 /** Returns `a.ts` for `a.js`, and the reverse. */
 export function swapLanguage(path: string): string {
@@ -41,72 +49,30 @@ export function listPossiblePaths(name: string, { path, realPath }: SourceFile):
 }
 
 /**
- * Returns the paths that `importer` can load with `specifier`. The runtime resolves an alias, such
- * as `#rules`, a workspace package, or an entry of tsconfig's `paths` or of Deno's import map.
+ * Returns what `importer` can load with `specifier`. Only the URL to which the runtime resolves it
+ * shows whether it is a package, because an import map or a loader can redirect any specifier.
  */
 export async function resolveImport(
   specifier: string,
   importer: SourceFile,
-): Promise<string[] | "package"> {
-  if (isPackage(specifier)) return "package";
-  if (/^\.\.?(?:\/|$)/.test(specifier)) {
-    const paths = listPossiblePaths(specifier.replace(/\?.*/, ""), importer);
-    const url = normalizeModuleUrl(pathToFileURL(paths[0]!).href);
-    const isOwn = OWN_FOLDERS.some((folder) => url.startsWith(folder));
-    return isOwn ? "package" : paths;
-  }
-  const urls = await resolveAlias(specifier, importer.realPath);
-  return urls.some(isPackage) ? "package" : urls.map((url) => fileURLToPath(url));
+  scopes: DenoScopes,
+): Promise<ImportTargets> {
+  if (OWN_SPECIFIER.test(specifier)) return { paths: [], isPackage: true };
+  const isPath = isRelative(specifier);
+  // Including the files of the other runtimes gives the code the same hash on all of them.
+  const possible = isPath ? listPossiblePaths(specifier.replace(/\?.*/, ""), importer) : [];
+  const urls = [
+    ...possible.map((path) => pathToFileURL(path).href),
+    await resolveForImport(specifier, importer, scopes),
+    resolveForRequire(specifier, importer),
+  ].filter((url) => url !== undefined);
+  // The user's module may itself be part of an installed package.
+  const staysInPackage = isPath && hasPart(pathToFileURL(importer.path).href, PACKAGE_URL_PARTS);
+  const packageParts = staysInPackage ? OWN_FOLDERS : PACKAGE_URL_PARTS;
+  const files = urls.filter((url) => url.startsWith("file:") && !hasPart(url, packageParts));
+  return { paths: files.map((url) => fileURLToPath(url)), isPackage: files.length < urls.length };
 }
 
-function isPackage(specifier: string): boolean {
-  return module.isBuiltin(specifier) || PACKAGE_SPECIFIER.test(specifier) ||
-    PACKAGE_URL_PARTS.some((part) => normalizeModuleUrl(specifier).includes(part));
-}
-
-/** Returns the URLs for `import` and for `require()`, which can differ. */
-async function resolveAlias(specifier: string, importer: string): Promise<string[]> {
-  if (specifier.startsWith("file:")) return [specifier];
-  const required = await attempt(() =>
-    pathToFileURL(module.createRequire(importer).resolve(specifier)).href
-  );
-  // Asking for an import can cost a thread or a process, which most projects do not need.
-  if (required.some(isPackage)) return required;
-  const resolveForImport = RUNTIME === "deno" ? resolveOnDeno : resolveOnNode;
-  return [...await attempt(() => resolveForImport(specifier, importer)), ...required];
-}
-
-async function attempt(resolveUrl: () => string | Promise<string>): Promise<string[]> {
-  try {
-    return [await resolveUrl()];
-  } catch {
-    return [];
-  }
-}
-
-async function resolveOnDeno(specifier: string, importer: string): Promise<string> {
-  return import.meta.resolve(await resolveInScope(specifier, importer));
-}
-
-/** Lets `import.meta.resolve()` take another importer, which Node offers only behind a flag. */
-const RESOLVE_HOOK = `data:text/javascript,${
-  encodeURIComponent(`export function resolve(name, context, next) {
-    if (!name.startsWith("troupe-resolve:")) return next(name, context);
-    const { specifier, parentURL } = Object.fromEntries(new URL(name).searchParams);
-    return next(specifier, { ...context, parentURL });
-  }`)
-}`;
-let hookRegistration: Promise<void> | undefined;
-
-async function resolveOnNode(specifier: string, importer: string): Promise<string> {
-  await (hookRegistration ??= registerResolveHook());
-  const query = new URLSearchParams({ specifier, parentURL: pathToFileURL(importer).href });
-  return import.meta.resolve(`troupe-resolve:?${query}`);
-}
-
-async function registerResolveHook(): Promise<void> {
-  // Node.js 20 has only the older API, which runs the hook on a thread.
-  const { registerHooks } = module as { registerHooks?(hooks: object): unknown };
-  if (registerHooks === undefined) module.register(RESOLVE_HOOK);
-  else registerHooks(await import(RESOLVE_HOOK));
+function hasPart(url: string, parts: readonly string[]): boolean {
+  return parts.some((part) => normalizeModuleUrl(url).includes(part));
 }

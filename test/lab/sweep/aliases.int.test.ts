@@ -58,11 +58,21 @@ test("a snapshot follows the paths of tsconfig.json", {
 }, async () => {
   await using dir = await createProject({
     "package.json": { type: "module" },
-    "tsconfig.json": { compilerOptions: { paths: { "@/*": ["./rules/*"] } } },
+    "tsconfig.json": {
+      compilerOptions: { paths: { "@/*": ["./rules/*"], constants: ["./constants.ts"] } },
+    },
     "rules/rule.ts": "// paths",
-    "app/main.ts": 'import "@/rule";',
+    "constants.ts": "// named like a built-in module",
+    "app/late.mts": "// other extension",
+    "app/main.ts": 'import "@/rule"; import "constants"; import "fs"; import("./late.mjs");',
   });
-  assert.deepEqual(await listImported(dir, ["--import", import.meta.resolve("tsx")]), ["// paths"]);
+  for (const loader of ["tsx", "tsx/esm"]) {
+    assert.deepEqual(
+      await listImported(dir, ["--import", import.meta.resolve(loader)]),
+      ["// paths", "// named like a built-in module", "// other extension"],
+      loader,
+    );
+  }
 });
 
 test("a snapshot follows Deno's import map, including its scopes", {
@@ -78,4 +88,43 @@ test("a snapshot follows Deno's import map, including its scopes", {
     "app/main.ts": 'import "plain"; import "scoped";',
   });
   assert.deepEqual(await listImported(dir, []), ["// plain", "// scoped"]);
+});
+
+test("a snapshot follows every kind of specifier that Deno redirects to a project file", {
+  skip: !ON_DENO && "only Deno reads an import map",
+}, async () => {
+  const keys = ["https://example.invalid/a.js", "app:x", "util", "node:punycode"];
+  const specifiers = ["jsr:@acme/member@^1", "jsr:@acme/linked", "@/own.js", "./old.js", ...keys];
+  await using dir = await createProject({
+    "deno.json": {
+      workspace: ["./app", "./member"],
+      links: ["./linked"],
+      imports: { "./app/old.js": "./new.js" },
+    },
+    "new.js": "// ./old.js",
+    "member/deno.json": { name: "@acme/member", version: "1.0.0", exports: "./mod.js" },
+    "member/mod.js": "// jsr:@acme/member@^1",
+    "linked/deno.json": { name: "@acme/linked", version: "1.0.0", exports: "./mod.js" },
+    "linked/mod.js": "// jsr:@acme/linked",
+    "app/deno.json": {
+      imports: { "@/": "./", ...Object.fromEntries(keys.map((key, i) => [key, `./${i}.js`])) },
+    },
+    "app/own.js": "// @/own.js",
+    ...Object.fromEntries(keys.map((key, i) => [`app/${i}.js`, `// ${key}`])),
+    "app/main.ts": [...specifiers, "node:fs", "path"].map((name) => `import "${name}";`).join(""),
+  });
+  // Resolving these specifiers needs no `deno info`.
+  const imported = await listImported(dir, ["--deny-run"]);
+  assert.deepEqual(imported, specifiers.map((name) => `// ${name}`));
+});
+
+test("a snapshot treats a name for an npm package that Deno has not loaded as a package", {
+  skip: !ON_DENO && "only Deno reads an import map",
+}, async () => {
+  await using dir = await createProject({
+    "deno.json": { imports: { settings: "npm:yaml" }, lock: false },
+    "app/settings/default.json": {},
+    "app/main.ts": 'import "settings";',
+  });
+  assert.deepEqual(await listImported(dir, ["--cached-only", "--deny-run"]), []);
 });

@@ -72,6 +72,32 @@ test("a sweep notices an edit of a file that a policy in a symlinked folder impo
   for (const path of Object.values(importedBy)) await assertNoticesEdit(dir, "s.yaml", path);
 });
 
+test("a snapshot finds the files to which require() resolves a path", async () => {
+  await using dir = await tempDir();
+  await dir.write("weights.json", "{}");
+  await dir.write("rules/package.json", '{ "main": "start.cjs" }');
+  await dir.write("rules/start.cjs", "");
+  await dir.write("main.cjs", 'require("./weights"); require("./rules");');
+  const code = await new CodeSnapshots().take(join(dir.path, "main.cjs"));
+  assert.deepEqual(namesOf(code.files), ["main.cjs", "weights.json", "start.cjs"]);
+  assert.equal(code.unknownImport, undefined);
+});
+
+test("a snapshot enters an installed package only from a module of that package", async () => {
+  await using dir = await tempDir();
+  await dir.write("node_modules/rules/base.js", "");
+  await dir.write("node_modules/rules/policy.js", 'import "./base.js";');
+  await dir.write("main.js", 'import "./node_modules/rules/policy.js";');
+  const namesByModule = {
+    "main.js": ["main.js"],
+    "node_modules/rules/policy.js": ["policy.js", "base.js"],
+  };
+  for (const [path, names] of Object.entries(namesByModule)) {
+    const { files, unknownImport } = await new CodeSnapshots().take(join(dir.path, path));
+    assert.deepEqual([namesOf(files), unknownImport], [names, undefined]);
+  }
+});
+
 test("only an import declaration with one target is certain to load with its module", async () => {
   const certain = ['import "./a.js";', 'const quote = /["`]/; export { a } from "./a"; // `'];
   const uncertain = [
@@ -93,6 +119,7 @@ test("a snapshot reports an import whose target it cannot determine", async () =
     "import(name)": "a computed path",
     'require("./" + name)': "a computed path",
     "import(`./${name}.mjs`)": '"./${name}.mjs"',
+    "const load = createRequire(import.meta.url)": "files through an indirect require()",
     'import "./view.js"': '"./view.js"',
     "import(`./${params.name}.js`)": undefined,
     'import(new URL("./a.js", import.meta.url))': undefined,

@@ -11,42 +11,58 @@ import { promisify } from "node:util";
 /** Saved before a simulation replaces the functions of `node:child_process`. */
 const run = promisify(execFile);
 
-/** The parts of the output of `deno info --json` that are used here. */
-interface ModuleGraph {
-  readonly modules: readonly {
+/** The parts of a module in the output of `deno info --json` that are used here. */
+interface GraphModule {
+  readonly specifier: string;
+  readonly dependencies?: readonly {
     readonly specifier: string;
-    readonly dependencies?: readonly {
-      readonly specifier: string;
-      readonly code?: { readonly specifier?: string };
-    }[];
+    readonly code?: { readonly specifier?: string };
   }[];
 }
 
-/**
- * Returns the URL to which the scope of the file `importer` maps `name`, or else `name`.
- *
- * @throws Error if the root does not map `name` and `deno info` cannot run
- */
-export async function resolveInScope(name: string, importer: string): Promise<string> {
-  if (process.versions["deno"] === undefined) return name;
-  const isKnown = isKnownEverywhere(name);
-  // Starting Deno is slow, so skip it unless a second entry could override the root's entry.
-  if (isKnown && await countMappings(name, dirname(importer)) < 2) return name;
-  const url = pathToFileURL(importer).href;
-  const options = { cwd: dirname(importer), maxBuffer: Infinity };
-  let graph: ModuleGraph;
-  try {
-    graph = JSON.parse((await run(process.execPath, ["info", "--json", url], options)).stdout);
-  } catch (cause) {
-    if (isKnown) return name;
-    throw new Error(
-      `Could not resolve "${name}" in ${importer}, because "deno info" failed. Allow Deno to run ` +
-        "itself with --allow-run, or move the entry to the imports of the root deno.json.",
-      { cause },
-    );
+/** Keeps each module graph that Deno reports, because it covers all files below its importer. */
+export class DenoScopes {
+  /** The modules of all graphs, by URL. */
+  readonly #modules = new Map<string, GraphModule>();
+  /** The errors of `deno info`, by the importer's URL. */
+  readonly #errors = new Map<string, unknown>();
+  /** Lookups take turns, because the graph of an earlier lookup may answer a later one. */
+  #lastLookup: Promise<void> = Promise.resolve();
+
+  /**
+   * Returns the URL to which the scope of the file `importer` maps `name`, or else `name`.
+   *
+   * @throws Error if the root does not map `name` and `deno info` cannot run
+   */
+  async resolve(name: string, importer: string): Promise<string> {
+    if (process.versions["deno"] === undefined) return name;
+    const isKnown = isKnownEverywhere(name);
+    // Starting Deno is slow, so skip it unless a second entry could override the root's entry.
+    if (isKnown && await countMappings(name, dirname(importer)) < 2) return name;
+    const url = pathToFileURL(importer).href;
+    await (this.#lastLookup = this.#lastLookup.then(() => this.#loadGraph(url, dirname(importer))));
+    if (this.#errors.has(url) && !isKnown) {
+      throw new Error(
+        `Could not resolve "${name}" in ${importer}, because "deno info" failed. Allow Deno to run ` +
+          "itself with --allow-run, or move the entry to the imports of the root deno.json.",
+        { cause: this.#errors.get(url) },
+      );
+    }
+    const { dependencies } = this.#modules.get(url) ?? {};
+    return dependencies?.find(({ specifier }) => specifier === name)?.code?.specifier ?? name;
   }
-  const { dependencies } = graph.modules.find(({ specifier }) => specifier === url) ?? {};
-  return dependencies?.find(({ specifier }) => specifier === name)?.code?.specifier ?? name;
+
+  async #loadGraph(url: string, cwd: string): Promise<void> {
+    if (this.#modules.has(url) || this.#errors.has(url)) return;
+    try {
+      const options = { cwd, maxBuffer: Infinity };
+      const { stdout } = await run(process.execPath, ["info", "--json", url], options);
+      const { modules } = JSON.parse(stdout) as { readonly modules: readonly GraphModule[] };
+      for (const module of modules) this.#modules.set(module.specifier, module);
+    } catch (error) {
+      this.#errors.set(url, error);
+    }
+  }
 }
 
 /** Counts the keys that could map `name`, in the configurations at and above `folder`. */
