@@ -20,7 +20,13 @@ import type { Introduction, MessageCodec } from "../messages.ts";
 import { RejectionLog } from "./rejection_log.ts";
 import type { Connections } from "./connections.ts";
 import type { MemberList } from "./roster.ts";
-import { needsCreator, PROBE, proposeNetworkId } from "./network_id.ts";
+import {
+  compareNetworks,
+  encodeOwnNetwork,
+  needsCreator,
+  PROBE,
+  proposeNetworkId,
+} from "./network_id.ts";
 import { EMPTY_MEMBER_LIST, Roster } from "./roster.ts";
 import { describeDialFailure, isConnectionRefused } from "../dial_failures.ts";
 
@@ -391,22 +397,19 @@ export class NetworkMembership {
    */
   async #confirmNetwork(handshake: Handshake, { name, addresses }: Introduction): Promise<void> {
     const { machine, founds, settled, join, unconfirmed } = this.#args;
-    const id = this.#roster.network;
-    // The other machine may be waiting in this method too. A founder never switches networks.
-    const network = founds === undefined ? PROBE + id : id;
+    const own = { id: this.#roster.network, isFounder: founds !== undefined };
+    const network = encodeOwnNetwork(own);
     handshake.session.send({ k: "known", known: { ...EMPTY_MEMBER_LIST, network } });
-    const other = (await handshake.peek("known", "welcome")).known.network;
-    const maySwitch = founds === undefined && !this.#hasStarted && !settled;
-    // Two members with a changed passphrase may have come to another network together. They confirm
-    // nothing to each other, and look for that network first.
-    const isTrusted = unconfirmed === "unknown" || addresses.some((each) => join.includes(each));
-    if (other === PROBE + id && founds === undefined && !isTrusted) {
-      if (maySwitch) throw new NetworkError("silent", `${machine} is still starting`);
-      return;
-    }
-    const isSame = other === undefined ? founds !== undefined : [id, PROBE + id].includes(other);
-    if (isSame || (maySwitch && other !== undefined)) {
-      if (this.#isUnconfirmed && !isSame) this.#roster.clear();
+    const verdict = compareNetworks({
+      ...own,
+      received: (await handshake.peek("known", "welcome")).known.network,
+      isStarting: !this.#hasStarted && !settled,
+      isTrusted: unconfirmed === "unknown" || addresses.some((each) => join.includes(each)),
+    });
+    if (verdict === "postpone") throw new NetworkError("silent", `${machine} is still starting`);
+    if (verdict === "unconfirmed") return;
+    if (verdict !== "reject") {
+      if (verdict === "switch" && this.#isUnconfirmed) this.#roster.clear();
       this.#isUnconfirmed = false;
       return this.#emitRoster();
     }
