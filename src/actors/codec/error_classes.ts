@@ -1,4 +1,13 @@
 // The registered error classes. A class is identified by its name together with its mark.
+//
+// A mark is a string that distinguishes classes with the same name. It is equal for the copies of
+// one class in other threads and processes, and is sent with each error. There are three kinds:
+//
+// - `code:CODE`, for a class that declares an error code. This kind takes precedence.
+// - `depth:N`, for a class that `nameClass()` has named. N is the length of its prototype chain,
+//   which a bundler does not change.
+// - `source:HASH`, for any other class. The hash covers its source text, so an edit or a bundler can
+//   change it.
 
 import { FNV_BASIS, hash } from "../random.ts";
 import { isMinified, readDeclaredCode, readSource } from "../util/class_identity.ts";
