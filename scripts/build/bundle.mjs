@@ -233,6 +233,9 @@ if (process.getBuiltinModule === undefined) {
 }
 // Node's own code for a program that ends while it waits; the command sets another.
 process.exitCode = 13;
+// Node 22 and later keep the compiled modules for the next command, if the cache is writable.
+const { enableCompileCache } = process.getBuiltinModule("node:module");
+if (enableCompileCache) enableCompileCache();
 import("../../lib/${file}.js");
 `;
 }

@@ -54,12 +54,14 @@ export const RUNTIME_TESTS = [
   // Processes
   "/liveness/exit.int.",
   "/process_io.int.",
+  "/compile_cache.int.",
   "/permissions.int.",
   "/program_in_arguments.int.",
   "/test_runner.int.",
   // Projects that import troupe
   "/docs/programs.",
   "/docs/deno_project.",
+  "/testing/deno_scopes.",
   "/testing/deno_workspace.",
   "/sweep/aliases.int.",
   // Determinism
