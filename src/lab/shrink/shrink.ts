@@ -67,7 +67,7 @@ const PHASE = "actors";
 
 /**
  * Minimizes a failing schedule by removing faults and making them less severe. A change is kept
- * only if the same check still fails.
+ * only if the same check still fails, and not merely because the run has become too short.
  *
  * @throws InvalidOptionError if the schedule does not fail with `seed`.
  * @throws The signal's reason if shrinking is aborted.
@@ -88,7 +88,8 @@ export async function shrink(options: ShrinkOptions): Promise<Shrunk> {
   const { seed, culprit, jobs = DEFAULT_JOBS, signal, onProgress } = options;
   const budget = { ...DEFAULT_BUDGET, ...options.budget };
   const msLeft = (): number => budget.ms - (performance.now() - began);
-  await using prober = new Prober(culprit, jobs, msLeft, signal);
+  const failure = { culprit, fullUntil: options.schedule.until };
+  await using prober = new Prober(failure, jobs, msLeft, signal);
   const found = await searchSmallest({
     schedule: await findStartingSchedule(options, prober.probe),
     seed,
@@ -131,12 +132,14 @@ function withOnlyFailedCheck(schedule: Schedule, { check }: Culprit): Schedule {
   return { ...rest, checks: listed.length > 0 ? listed : [fallbackCheck] };
 }
 
+type Failure = Pick<Trial, "culprit" | "fullUntil">;
+
 /**
  * Tests whether candidate schedules still fail. Runs a few seeds in the current thread, and many
  * seeds on worker threads.
  */
 class Prober implements AsyncDisposable {
-  readonly #culprit: Culprit;
+  readonly #failure: Failure;
   readonly #pool: JobPool<Trial, TrialResult>;
   readonly #remainingMs: () => number;
   readonly #signal: AbortSignal | undefined;
@@ -146,8 +149,8 @@ class Prober implements AsyncDisposable {
    * @param left returns the remaining time budget in milliseconds; after it expires, a probe tries
    * only its first seed
    */
-  constructor(culprit: Culprit, jobs: number, left: () => number, signal?: AbortSignal) {
-    this.#culprit = culprit;
+  constructor(failure: Failure, jobs: number, left: () => number, signal?: AbortSignal) {
+    this.#failure = failure;
     this.#remainingMs = left;
     this.#signal = signal;
     this.#pool = new JobPool(moduleUrl("./trial_thread.ts", import.meta.url), jobs);
@@ -155,7 +158,7 @@ class Prober implements AsyncDisposable {
 
   readonly probe: Probe = async (schedule, seeds, ran) => {
     const trial = (some: readonly string[]): Trial => {
-      return { schedule, seeds: some, culprit: this.#culprit, ms: this.#remainingMs() };
+      return { schedule, seeds: some, ...this.#failure, ms: this.#remainingMs() };
     };
     const usesThreads = this.#pool.size > 1 && seeds.length > 2;
     // Run the first seed in this thread, because it often reproduces the failure already.

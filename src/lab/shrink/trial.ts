@@ -11,6 +11,8 @@ export interface Trial {
   readonly schedule: Schedule;
   readonly seeds: readonly string[];
   readonly culprit: Culprit;
+  /** The `until` of the schedule that is being shrunk. */
+  readonly fullUntil: number;
   /** Time limit in milliseconds, after which no further seed starts. The first seed always runs. */
   readonly ms: number;
 }
@@ -23,18 +25,48 @@ export interface TrialResult {
 
 /** Runs the seeds in order, until a seed reproduces the failure or the time limit expires. */
 export async function runTrial(
-  { schedule, seeds, culprit, ms }: Trial,
+  { schedule, seeds, culprit, fullUntil, ms }: Trial,
   signal?: AbortSignal,
 ): Promise<TrialResult> {
   const began = performance.now();
+  let runs = 0;
   for (const [seedIndex, seed] of seeds.entries()) {
-    if (seedIndex > 0 && performance.now() - began >= ms) {
-      return { seedIndex: undefined, runs: seedIndex };
-    }
-    const result = await runSchedule(schedule, { seed, mode: "sim", ...(signal && { signal }) });
-    if (reproducesFailure(result, culprit)) return { seedIndex, runs: seedIndex + 1 };
+    if (seedIndex > 0 && performance.now() - began >= ms) break;
+    const fail = async (variant: Schedule): Promise<CheckResult | undefined> => {
+      runs++;
+      const options = { seed, mode: "sim", ...(signal && { signal }) } as const;
+      return findFailure(await runSchedule(variant, options), culprit);
+    };
+    const failure = await fail(schedule);
+    if (failure === undefined) continue;
+    const isSuspect = schedule.until < fullUntil && mayNeedTime(failure, schedule);
+    if (!isSuspect || !await lacksTime(schedule, fullUntil, fail)) return { seedIndex, runs };
   }
-  return { seedIndex: undefined, runs: seeds.length };
+  return { seedIndex: undefined, runs };
+}
+
+/**
+ * A threshold or a module's check may require progress, and then fails in every run that is too
+ * short. A failure that points at an event does not, and the cluster's checks wait for recovery.
+ */
+function mayNeedTime({ check, evidence }: CheckResult, { system, checks }: Schedule): boolean {
+  if (evidence?.length) return false;
+  return system !== undefined ||
+    checks.some((planned) => planned.check === "stat" && formatCheckName(planned) === check);
+}
+
+/**
+ * Returns whether the failure of a shortened run may be due to its length: if the run also fails
+ * without its faults, or if they only delay the progress, so that the full length passes.
+ */
+async function lacksTime(
+  schedule: Schedule,
+  fullUntil: number,
+  fail: (variant: Schedule) => Promise<CheckResult | undefined>,
+): Promise<boolean> {
+  const { randomFaults: _randomFaults, ...calm } = schedule;
+  if (await fail({ ...calm, faults: [] }) !== undefined) return true;
+  return await fail({ ...schedule, until: fullUntil }) === undefined;
 }
 
 /**
@@ -54,7 +86,11 @@ export function culpritOf(result: RunResult): Culprit | undefined {
 }
 
 export function reproducesFailure(result: RunResult, culprit: Culprit): boolean {
-  return result.checks.some((check) =>
+  return findFailure(result, culprit) !== undefined;
+}
+
+function findFailure(result: RunResult, culprit: Culprit): CheckResult | undefined {
+  return result.checks.find((check) =>
     check.verdict === "fail" && check.check === culprit.check && idOf(check) === culprit.id
   );
 }
