@@ -39,8 +39,6 @@ export class Member {
 
   /** Starts the first election timeout. Call this method from the actor's `begin` method. */
   begin() {
-    // Look up the names now. Otherwise, the first message to each member would wait for a lookup.
-    for (const other of this.others) this.to(other).ready().catch(() => {});
     // Stagger the first timeouts, so that the first election succeeds even without randomness.
     this.#timer ??= this.#ctx.after(this.#args.timeout * this.#args.id, this.#hooks.onTimeout);
   }

@@ -26,6 +26,8 @@ export class ThreadLoop {
   readonly disks: Set<SimulatedDisk> = new Set();
   /** The routes to the threads to which this thread has sent messages. */
   readonly routes: Map<NodeId, Route> = new Map();
+  /** The threads that have sent messages to this thread. */
+  readonly senders: Set<NodeId> = new Set();
   /** One-time callbacks that run when a method with the given name is next called. */
   readonly onMethod: Map<string, () => void> = new Map();
   /** Runs a function with this thread's simulated APIs. `undefined` if they are not redirected. */

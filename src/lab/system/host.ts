@@ -10,9 +10,11 @@ import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
 import type { ClusterTime } from "../../p2p/cluster/mod.ts";
 import { type ActorSystem, clockStart, threadClock } from "../../actors/runtime/mod.ts";
 import { createSystemOnThreads } from "../../actors/runtime/create_system.ts";
-import { tabulateLatency } from "../../actors/simulation/network/latency.ts";
+import { constant, tabulateLatency } from "../../actors/simulation/network/latency.ts";
+import type { SharedResources } from "../../actors/simulation/shared_resources.ts";
 import { createTestWorld, internalsOf } from "../../actors/simulation/simulate.ts";
 import type { SimulatedWorld } from "../../actors/simulation/system.ts";
+import { canSkipShutdown } from "../../actors/simulation/waits.ts";
 import { makeFolder } from "../../actors/runtime/threads/disk/make_folder.ts";
 import "../../keys/setup/install.ts";
 import { NoScenarioError } from "../code/scenario.ts";
@@ -26,6 +28,10 @@ const SIMULATED_FOLDER = "/data";
 
 /** The time for a graceful shutdown at the end of a run. */
 const SHUTDOWN_TIMEOUT_MS = 2_000;
+/** Extends that time in simulation, because a supervisor stops its children one by one. */
+const SHUTDOWN_MS_PER_THREAD = 5;
+/** The latency from and to the main thread during the shutdown of a simulation. */
+const SHUTDOWN_LATENCY_MS = 0.25;
 
 /** A running system with its clock. */
 export interface SystemHost extends AsyncDisposable {
@@ -133,8 +139,19 @@ async function startSimulated(
       wait: (what, work) => simulated.wait(what, work),
     },
     enter: (fn) => simulated.inMain(fn),
-    [Symbol.asyncDispose]: () => world.system.shutdown({ timeout: SHUTDOWN_TIMEOUT_MS }),
+    [Symbol.asyncDispose]: () => shutDownSimulated(world.system, simulated.resources),
   };
+}
+
+/** Nothing is measured anymore, but the cleanup of every actor must run, however many there are. */
+async function shutDownSimulated(system: ActorSystem, resources: SharedResources): Promise<void> {
+  const { network, world, nodes, loops } = resources;
+  if (canSkipShutdown(loops)) return world.abandon();
+  const quick = { latency: constant(SHUTDOWN_LATENCY_MS) };
+  network.change("main", "*", quick, world.now);
+  network.change("*", "main", quick, world.now);
+  resources.notifiesOnlyContacts = true;
+  await system.shutdown({ timeout: SHUTDOWN_TIMEOUT_MS + nodes * SHUTDOWN_MS_PER_THREAD });
 }
 
 async function startLive(

@@ -9,6 +9,7 @@ import { moduleUrl } from "../../../src/actor.ts";
 import { RUNTIME } from "../../../src/actors/runtime/mod.ts";
 import { parseScenario, runSchedule, summarise } from "../../../src/lab.ts";
 import { tempDir } from "../../support/temp_dir.ts";
+import { runChain } from "./chain_support.ts";
 import { LATENCY_MS } from "./ping_pong.ts";
 
 const pathOf = (file: string): string => fileURLToPath(moduleUrl(file, import.meta.url));
@@ -78,4 +79,18 @@ until: 500ms`);
   // The clocks of two threads can differ by a fraction of a millisecond.
   assert.ok(Math.min(...delays) > LATENCY_MS - 1, `${Math.min(...delays)} ms`);
   assert.ok(stats.samples!["messages"]!.values[0]! > 0);
+});
+
+test("in a live run, lookups and events have no latency, and errors have a place", async () => {
+  const latency = 400;
+  const { result, lines, sample } = await runChain(
+    { nodes: 2, latency, mistake: "typo" },
+    "faults: [{ when: { event: token }, do: slow, who: n1, by: 1ms, for: 1ms }]\nuntil: 2s",
+    "live",
+  );
+  const trip = sample("trip");
+  assert.ok(trip >= latency - 1 && trip < 2 * latency, `${trip} ms`);
+  const lateness = result.fired[0]!.at - lines.find(({ kind }) => kind === "token")!.t;
+  assert.ok(lateness < latency, `${lateness} ms`);
+  assert.match(result.stats.system!.errors!.example, /^TypeError: .* \(n2 at \S+:\d+:\d+\)$/);
 });

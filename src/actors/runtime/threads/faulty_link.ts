@@ -164,6 +164,8 @@ export class FaultyLink {
 }
 
 function isInstant(envelope: Envelope): boolean {
+  // This is how a fault crashes an actor in a shared thread.
+  if (envelope.kind === "kill") return true;
   return envelope.kind === "tell" && INSTANT_METHODS.includes(envelope.method) &&
     envelope.to === kernelId(nodeOf(envelope.to));
 }

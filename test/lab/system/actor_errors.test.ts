@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { join, resolve } from "node:path";
+import { test } from "node:test";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { moduleUrl } from "../../../src/actor.ts";
+import { FuzzCoverage } from "../../../src/cli/lab/fuzz_coverage.ts";
+import { parseScenario, runSchedule, summarise } from "../../../src/lab.ts";
+import { describeError, findPlace } from "../../../src/lab/system/actor_errors.ts";
+import { runChain } from "./chain_support.ts";
+
+const LISTED = "until: 200ms\nexpect: { always: [no-errors] }";
+const TYPO =
+  /TypeError: .*missing is not a function \((the thread of n1|n3) at \S+\.[jt]s:\d+:\d+\)/;
+
+test("an actor's error is a note of the summary and of fuzz, and keeps the verdict", async () => {
+  const { result } = await runChain({ mistake: "typo" });
+  assert.equal(result.verdict, "pass");
+  const results = [(await runChain({})).result, { ...result, seed: "7" }, result];
+  const [note = ""] = summarise(results).notes;
+  assert.match(note, /^In 2 of 3 runs, actors crashed with 2 errors, first with seed 7: /);
+  assert.match(note, TYPO);
+  const coverage = new FuzzCoverage();
+  for (const each of results) coverage.add(each);
+  assert.equal(coverage.warnings()[0], note);
+});
+
+test("no-errors fails once for an error in a method or a timer, and points at the exit", async () => {
+  for (const pooled of [false, true]) {
+    for (const mistake of ["typo", "timer"] as const) {
+      const { result, lines, check } = await runChain({ mistake, pooled }, LISTED);
+      const { verdict, message, evidence } = check("no-errors")!;
+      assert.deepEqual([verdict, result.stats.system?.errors?.count], ["fail", 1]);
+      assert.match(message, TYPO);
+      assert.equal(lines.find(({ seq }) => seq === evidence?.[0])?.kind, "actor.exited");
+    }
+  }
+});
+
+test("no-errors ignores injected crashes and disk errors", async () => {
+  const faults = `
+faults:
+  - { at: 0ms, do: disk, who: n3, fault: full }
+  - { at: 100ms, do: crash, who: n1 }
+`;
+  const { result, lines, check } = await runChain({ mistake: "write" }, LISTED + faults);
+  const exits = lines.filter(({ kind }) => kind === "actor.exited");
+  assert.deepEqual(exits.map(({ data }) => data?.["actor"]), ["n3", "n1"]);
+  assert.deepEqual([check("no-errors")?.verdict, result.stats.system?.errors], ["pass", undefined]);
+});
+
+test("a module's own check no-errors takes precedence, and can have a time limit", async () => {
+  const system = JSON.stringify(fileURLToPath(moduleUrl("./own_check.ts", import.meta.url)));
+  for (const expect of ["{}", "{ eventually: { no-errors: 1ms } }"]) {
+    const text = `scenario: s\nsystem: ${system}\nuntil: 10ms\nexpect: ${expect}`;
+    const { schedule } = await parseScenario(text, { folder: "." });
+    const { checks } = await runSchedule(schedule, { seed: 1, mode: "sim" });
+    const own = checks.filter(({ check }) => check === "no-errors");
+    assert.deepEqual(own.map(({ verdict }) => verdict), ["fail"]);
+  }
+});
+
+test("a listener that throws or rejects fails the check work", async () => {
+  for (const mistake of ["listener", "async-listener"] as const) {
+    const { verdict, message } = (await runChain({ mistake })).check("work")!;
+    assert.deepEqual([verdict, message], ["fail", "two holders"]);
+  }
+});
+
+test("describeError() returns one line of limited length", () => {
+  for (
+    const [error, text] of [
+      [new TypeError("wrong"), "TypeError: wrong"],
+      [new Error(""), "Error"],
+      [new Error("not equal:\n\n  1 !== 2\n"), "Error: not equal: 1 !== 2"],
+      [new Error("x".repeat(200)), `Error: ${"x".repeat(200)}`],
+      [new Error("x".repeat(201)), `Error: ${"x".repeat(200)}...`],
+    ] as const
+  ) {
+    assert.equal(describeError(error), text);
+  }
+});
+
+test("findPlace() prefers the user's code to libraries and to the platform", () => {
+  const folder = resolve("/project");
+  const own = `${pathToFileURL(join(folder, "my node.js"))}:3:9`;
+  const library = `${join(folder, "node_modules", "a.js")}:1:2`;
+  const thrownAt = (...places: string[]): Error =>
+    Object.assign(new Error(), { stack: ["Error", ...places].join("\n    at ") });
+  for (
+    const [error, place] of [
+      [thrownAt("f (node:assert:1:1)", `g (${library})`, `h (${own})`), "my node.js:3:9"],
+      [thrownAt(library), `${join("node_modules", "a.js")}:1:2`],
+      [thrownAt("https://example.com/a.js:4:5"), "https://example.com/a.js:4:5"],
+      [Object.assign(thrownAt(), { cause: thrownAt(own) }), "my node.js:3:9"],
+      [thrownAt("Array.map (<anonymous>)", "f (node:assert:1:1)"), undefined],
+    ] as const
+  ) {
+    assert.equal(findPlace(error, folder), place);
+  }
+});
