@@ -11,14 +11,22 @@ import type { Heartbeat, HeartbeatReply } from "./wire.ts";
 /** Keeps heartbeats small on an overloaded machine, where every follower lags. */
 const MAX_LISTED_PEERS = 4;
 
-const BEFORE_TERM = { reportedAt: NEVER, seq: 0, sentAt: NEVER } as const;
+/**
+ * The lag that counts at its first report. More counts only once the lag has lasted, because a peer
+ * is fast again after a single pause, and must find its tracker before its commands time out.
+ */
+const FIRST_LAG_MS = 2_000;
+
+const BEFORE_TERM = { since: NEVER, reportedAt: NEVER, seq: 0, sentAt: NEVER } as const;
 
 /** A follower whose last reply reported lag. */
 export interface LaggingPeer {
   readonly peer: PeerId;
-  /** The reported lag, in milliseconds. */
+  /** The reported lag as far as it has lasted, in milliseconds. */
   readonly lag: number;
-  /** When that reply arrived, or `NEVER` if a former tracker received it. */
+  /** When the peer began to report lag to this tracker, or `NEVER` if it has not. */
+  readonly since: number;
+  /** When the last reply arrived, or `NEVER` if a former tracker received it. */
   readonly reportedAt: number;
   /** The last heartbeat round that was sent to the peer. */
   readonly seq: number;
@@ -32,9 +40,11 @@ export function recordLag(s: DraftState, peer: PeerId, reply: HeartbeatReply, no
   if (known !== undefined) endPacing(s, peer);
   if (reply.lag === undefined) return;
   const { seq, sentAt } = known ?? { seq: s.seq, sentAt: now };
-  const { lag } = reply;
-  const entry = { peer, lag, reportedAt: now, seq, sentAt: reply.seq >= seq ? NEVER : sentAt };
-  s.lagging = [...s.lagging, entry];
+  const since = known === undefined || known.since === NEVER ? now : known.since;
+  const firstLag = Math.max(FIRST_LAG_MS, s.settings.timeoutMin);
+  const limit = Math.max(firstLag + Math.floor(now - since), known?.lag ?? 0);
+  const entry = { peer, lag: Math.min(reply.lag, limit), since, reportedAt: now, seq };
+  s.lagging = [...s.lagging, { ...entry, sentAt: reply.seq >= seq ? NEVER : sentAt }];
 }
 
 /**

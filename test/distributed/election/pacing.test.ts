@@ -86,8 +86,29 @@ describe("a tracker", () => {
     assert.deepEqual(roundsTo(tracker, "d", 2), [1]);
   });
 
-  it("limits the lag that a follower reports", () => {
-    assert.deepEqual(roundsTo(trackerAfterReply({ lag: 1e9 }), "d", 100), [1, 97]);
+  it("counts at most 2 s of a follower's lag at first, because it may be a single pause", () => {
+    assert.deepEqual(roundsTo(trackerAfterReply({ lag: 1e9 }), "d", 100), [1, 41, 81]);
+  });
+
+  it("counts more lag as far as it has lasted, up to 16 maximum timeouts", () => {
+    const tracker = trackerAfterReply({ lag: 1e9 });
+    roundsTo(tracker, "d", 20);
+    acknowledge(tracker, "d", { lag: 1e9 });
+    assert.deepEqual(roundsTo(tracker, "d", 100), [1, 61]);
+    acknowledge(tracker, "d", { lag: 1e9 });
+    assert.deepEqual(roundsTo(tracker, "d", 100), [1, 97]);
+  });
+
+  it("keeps the lag that its predecessor counted, but does not assume that it lasted longer", () => {
+    for (const [lag, rounds] of [[600, [1, 41, 81]], [3_000, [1, 61]]] as const) {
+      const successor = bootedPeer("c", ABC);
+      feed(successor, { kind: "learners", peers: ["d"] });
+      receive(successor, "a", { kind: "HB", epoch: 1, slow: [{ peer: "d", lag }] });
+      makeTracker(successor, ["b"]);
+      acknowledge(successor, "b");
+      acknowledge(successor, "d", { lag: 1e9 });
+      assert.deepEqual(roundsTo(successor, "d", 100), rounds);
+    }
   });
 
   it("ends the pacing when the follower reports no lag", () => {
