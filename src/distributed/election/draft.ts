@@ -57,6 +57,7 @@ function copyState(state: State): DraftState {
     acks: state.acks,
     ackBase: state.ackBase,
     graceUntil: state.graceUntil,
+    countedSince: state.countedSince,
     servedAt: state.servedAt,
     repeatedAt: state.repeatedAt,
     holders: state.holders,

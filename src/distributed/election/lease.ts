@@ -96,6 +96,11 @@ export function addRound(
   return rounds;
 }
 
+/** Returns when the tracker last started a heartbeat round. */
+export function lastRoundAt({ sent }: State): number {
+  return sent.at(-1) ?? NEVER;
+}
+
 /** Returns the send time of heartbeat round `seq`, or {@linkcode NEVER} if the round is unknown. */
 export function sentAt(state: State, seq: number): number {
   return state.sent[state.sent.length - 1 - (state.seq - seq)] ?? NEVER;

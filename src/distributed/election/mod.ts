@@ -45,9 +45,10 @@ export {
 } from "./options.ts";
 export type { Effect, Event } from "./events.ts";
 export { awaitsDisk } from "./rules/slow_votes.ts";
-export { isServing, leaseUntil, sentAt } from "./lease.ts";
+export { isServing, lastRoundAt, leaseUntil, sentAt } from "./lease.ts";
 export { isConfigAgreed } from "./rules/membership.ts";
-export { excusedUntil, isHeartbeatOverdue, lastRoundAt } from "./rules/backlog.ts";
+export { isHeartbeatOverdue } from "./rules/backlog.ts";
+export { stepDownAt } from "./rules/step_down.ts";
 export * from "./names.ts";
 export {
   createTornWrite,

@@ -135,6 +135,11 @@ export interface State {
    * heartbeat acknowledgements.
    */
   readonly graceUntil: number;
+  /**
+   * When the tracker won, woke from system sleep or changed the voter set. A voter's silence counts
+   * from this time at the earliest.
+   */
+  readonly countedSince: number;
   /** When the tracker won, or when an acknowledgement last left it with a valid lease. */
   readonly servedAt: number;
   /** When the tracker last repeated a heartbeat, because its timer was late. */
@@ -200,6 +205,7 @@ export function initialState(settings: Settings): State {
     acks: [],
     ackBase: NEVER,
     graceUntil: NEVER,
+    countedSince: NEVER,
     servedAt: NEVER,
     repeatedAt: NEVER,
     holders: [],

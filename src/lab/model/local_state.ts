@@ -106,6 +106,7 @@ export function normalizeLocal({ state, disk, writing, writesStalled }: Local): 
       newcomerAck: CLOCK_READINGS.early,
       missing: [],
       graceUntil: leads ? CLOCK_READINGS.early + 1 : NEVER,
+      countedSince: leads ? CLOCK_READINGS.early : NEVER,
       servedAt: leads ? CLOCK_READINGS.early : NEVER,
       repeatedAt: leads ? CLOCK_READINGS.early : NEVER,
       durable: rank(durable),

@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { Campaign } from "../../support/random_elections/mod.ts";
 import { verify } from "../../../src/lab/model/mod.ts";
+import { findOutage } from "../../support/stalling_trackers.ts";
 import { tempDir } from "../../support/temp_dir.ts";
-import { MUTANTS } from "./mutants.ts";
+import { MUTANTS, UNLIMITED_GRACE } from "./mutants.ts";
 import { stepOfMutant } from "./mutate.ts";
 
 /** More than any of them takes, and few enough to notice when one gets harder to find. */
@@ -30,4 +31,14 @@ describe("every mutant of the election is found", () => {
       t.diagnostic(`${states} states: ${violation?.invariant}: ${violation?.message}`);
     });
   }
+
+  it("unlimited grace, by recurring stalls", async (t) => {
+    await using dir = await tempDir();
+    const broken = await stepOfMutant(UNLIMITED_GRACE, join(dir.path, "mutant"));
+    for (let seed = 1; seed <= 100; seed++) {
+      const outage = await findOutage(seed, broken);
+      if (outage !== undefined) return t.diagnostic(outage);
+    }
+    assert.fail("not found by 100 seeds");
+  });
 });

@@ -39,6 +39,16 @@ const IN_TURN: Mutant["changes"] = [[
   `if ("AB"[draft.s.epoch] === draft.s.settings.peerId && hasQuorum(draft.s) &&`,
 ]];
 
+/** Every change of a tracker's lag renews its grace. The random elections cannot find this bug. */
+export const UNLIMITED_GRACE: Mutant = {
+  name: "unlimited grace",
+  changes: [[
+    "rules/step_down",
+    "return lastRoundAt(state) < catchUpLimit(state);",
+    "return true;",
+  ]],
+};
+
 /** Broken on purpose, one rule each: every one must be found. */
 export const MUTANTS: readonly Mutant[] = [
   {
@@ -156,8 +166,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "no check-quorum",
     changes: [[
       "rules/tracker",
-      "return isServing(state, now) || now < state.graceUntil;",
-      "return true;",
+      "if (now < stepDownAt(s)) {",
+      "if (true) {",
     ]],
   },
   {

@@ -16,6 +16,8 @@ import {
   initialState,
   isServing,
   leaseUntil,
+  NEVER,
+  stepDownAt,
 } from "../../../src/distributed/election/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
 import type { ObservedEvent } from "../../../src/lab/invariants/mod.ts";
@@ -73,6 +75,8 @@ export class Voter {
   diskStalled = false;
   /** Whether every write fails. */
   diskFull = false;
+  /** When the tracker planned to step down, as of its last heartbeat round. */
+  plannedStepDown: number = NEVER;
   /**
    * The ID with which the peer first started. A peer that loses its stored vote record rejoins
    * under a new ID.
@@ -266,6 +270,7 @@ export class Voter {
     const { state, effects } = this.#step(before, event, this.time, this.#rnd);
     this.state = state;
     if (before.role === "tracker") this.#emitLeadershipEnd(before, state);
+    if (state.seq !== before.seq) this.plannedStepDown = stepDownAt(state);
     for (let i = 0; i < effects.length; i++) this.#perform(effects[i]!);
   }
 

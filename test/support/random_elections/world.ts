@@ -4,13 +4,13 @@
 import { FNV_BASIS, hash } from "../../../src/actors/random.ts";
 import {
   type ElectionOptions,
-  excusedUntil,
   firstRecord,
   type Message,
   type PeerId,
   resolveOptions,
   type Settings,
   step,
+  stepDownAt,
   type StepFunction,
 } from "../../../src/distributed/election/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
@@ -248,12 +248,15 @@ export class ElectionWorld implements VoterEnvironment {
 
   /**
    * Checks rule L3: a tracker that no longer hears from a quorum steps down within two heartbeats
-   * after its lease expires, plus an allowance for lag. Records a violation otherwise.
+   * after its lease expires, plus an allowance for lag. Records a violation otherwise. A reply can
+   * withdraw the allowance, but the tracker acts on that only when its next heartbeat is due.
+   *
+   * This check trusts `stepDownAt()`. `test/support/stalling_trackers.ts` checks its limits.
    */
   checkStaleTrackers(): void {
-    for (const { id, up, paused, state, time } of this.voters) {
+    for (const { id, up, paused, state, time, plannedStepDown } of this.voters) {
       if (!up || paused || state.role !== "tracker") continue;
-      const until = Math.max(excusedUntil(state), state.graceUntil);
+      const until = Math.max(stepDownAt(state), plannedStepDown);
       if (time <= until + 2 * state.settings.heartbeat) continue;
       const message =
         `${id} is still tracker of epoch ${state.epoch}, ${(time - until).toFixed(1)} ms after ` +

@@ -8,6 +8,7 @@ import { startPreVote } from "./prevote.ts";
 import { adoptEpoch, followerDeadline, forgetTracker, stepDown } from "./roles.ts";
 import { awaitsVotes } from "./slow_votes.ts";
 import { isWriting, type State } from "../state.ts";
+import { deservesGrace } from "./step_down.ts";
 import { onTrackerGone } from "./succession.ts";
 import {
   arrivalDelay,
@@ -208,7 +209,7 @@ export function onLag(draft: Draft, ms: number): void {
   if (s.role === "follower") {
     setDeadline(draft, Math.max(now, s.deadline + change));
     armTimerBy(draft, Math.max(now, suspectsTrackerAt(s)));
-  } else if (s.role === "tracker") {
+  } else if (s.role === "tracker" && deservesGrace(s)) {
     s.graceUntil = Math.max(s.graceUntil, now + stallAllowance(s.settings, ms));
   }
   emit(draft, { kind: "lag", ms, deadline: s.deadline });

@@ -1,6 +1,5 @@
 // The tracker (leader) role: sends heartbeats, steps down without a quorum, and resigns.
 
-import { isExcusedByLag } from "./backlog.ts";
 import { type PeerId, quorumOf } from "../config.ts";
 import { addAck, isServing, leaseUntil, noAcks, sentAt } from "../lease.ts";
 import {
@@ -13,8 +12,8 @@ import {
 import { resignation } from "../messages.ts";
 import { recordLag, restartPacing } from "../pacing.ts";
 import { adoptEpoch, stepDown } from "./roles.ts";
-import type { State } from "../state.ts";
-import { NEVER, stallAllowance } from "../timers.ts";
+import { deservesGrace, startGrace, stepDownAt } from "./step_down.ts";
+import { NEVER } from "../timers.ts";
 import { broadcastToAll, type Draft, emit, persist, sendHeartbeatRound } from "../draft.ts";
 import type { HeartbeatReply } from "../wire.ts";
 
@@ -36,7 +35,7 @@ export function becomeTracker(draft: Draft): void {
   s.trackerUri = s.settings.uri;
   s.seq = 0;
   Object.assign(s, noAcks(s.settings, s.config));
-  s.graceUntil = now + s.settings.lease + stallAllowance(s.settings, s.lag);
+  startGrace(draft);
   s.servedAt = now;
   s.holders = [];
   restartPacing(s);
@@ -47,19 +46,10 @@ export function becomeTracker(draft: Draft): void {
   draft.effects.push({ kind: "register", epoch: s.epoch });
 }
 
-/**
- * Returns whether the tracker may remain the leader at `now`. It must hold its lease, or still be
- * in the grace period that it has to collect acknowledgements from a quorum (see rows 23, 24 in
- * docs/election.md).
- */
-function mayRemainTracker(state: State, now: number): boolean {
-  return isServing(state, now) || now < state.graceUntil;
-}
-
 /** Sends the next heartbeat, or steps down (see rows 23, 24, 36 in docs/election.md). */
 export function onHeartbeatTick(draft: Draft): void {
   const { s, now } = draft;
-  if (mayRemainTracker(s, now) || isExcusedByLag(s, now)) {
+  if (now < stepDownAt(s)) {
     retryConfigWrite(draft);
     updateMissingVoters(draft);
     sendHeartbeatRound(draft);
@@ -104,12 +94,13 @@ function emitLeaseGained(draft: Draft): void {
  * regain the lease.
  */
 export function onSlept(draft: Draft, ms: number): void {
-  const { s, now } = draft;
+  const { s } = draft;
   if (s.role !== "tracker") return;
   emit(draft, { kind: "slept", epoch: s.epoch, ms });
+  if (!deservesGrace(s)) return stepDown(draft, "lease_lost");
   Object.assign(s, noAcks(s.settings, s.config));
   s.newcomerAck = NEVER;
-  s.graceUntil = now + s.settings.lease + stallAllowance(s.settings, s.lag);
+  startGrace(draft);
   sendHeartbeatRound(draft);
 }
 

@@ -86,6 +86,7 @@ export function normalizeLeaseState(state: State, all: readonly string[]): State
       : NEVER,
     missing: [],
     graceUntil: isTracker && state.graceUntil > NOW ? NOW + settings.lease : NEVER,
+    countedSince: isTracker ? NOW : NEVER,
     // A tracker may work through a backlog forever, and repeat a heartbeat at any time. That allows
     // more runs than are possible. See `withLateTimer`.
     servedAt: isTracker ? NOW : NEVER,

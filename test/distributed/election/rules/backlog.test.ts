@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { isServing, leaseUntil } from "../../../../src/distributed/election/mod.ts";
+import { leaseUntil } from "../../../../src/distributed/election/mod.ts";
 import {
   bootedPeer,
   type ByHand,
@@ -11,7 +11,6 @@ import {
   sentAfterWrite,
   sentKinds,
   steps,
-  timeOut,
 } from "../support/by_hand.ts";
 
 const ABC = ["a", "b", "c"];
@@ -60,69 +59,6 @@ describe("a tracker with a backlog", () => {
     feed(tracker, { kind: "learners", peers: ["d"] });
     makeTracker(tracker, []);
     assert.deepEqual(workAfter(tracker, 60_000), ["HB d"]);
-  });
-});
-
-describe("a tracker whose lag stays the same", () => {
-  /** Runs rounds of 200 ms whose replies arrive too late. Returns how long the role lasts. */
-  function timeInRole(lag: number, replies: boolean): number {
-    const tracker = servingTracker();
-    const from = tracker.now;
-    tracker.state = { ...tracker.state, lag };
-    while (tracker.state.role === "tracker" && tracker.now < from + 10_000) {
-      tracker.now += 200;
-      if (replies) receive(tracker, "b", { kind: "HB_R", epoch: 1, seq: tracker.state.seq });
-      timeOut(tracker);
-      assert.ok(!isServing(tracker.state, tracker.now));
-    }
-    return tracker.now - from;
-  }
-
-  it("keeps its role without a lease, for at most eight minimum timeouts", () => {
-    assert.equal(timeInRole(150, true), 8 * 150);
-  });
-
-  it("steps down if its lag does not explain the missing replies", () => {
-    assert.equal(timeInRole(0, true), 200);
-    assert.equal(timeInRole(150, false), 400);
-  });
-});
-
-describe("a tracker whose voters lag", () => {
-  it("waits for their replies for as long as they have reported, but not for a learner's", () => {
-    const rolesAfter = (from: string): string[] => {
-      const tracker = bootedPeer("a", [...ABC, "e", "f"]);
-      makeTracker(tracker, ["b", "c"]);
-      for (const voter of ["b", "c"]) receive(tracker, voter, { kind: "HB_R", epoch: 1 });
-      receive(tracker, from, { kind: "HB_R", epoch: 1, lag: 300 });
-      return [400, 100].map((ms) => {
-        tracker.now += ms;
-        timeOut(tracker);
-        return tracker.state.role;
-      });
-    };
-    assert.deepEqual(rolesAfter("b"), ["tracker", "follower"]);
-    assert.equal(rolesAfter("d")[0], "follower");
-  });
-
-  it("keeps its role for 80 minimum timeouts while a lagging quorum keeps replying", () => {
-    const timeInRole = (repliesForMs: number, voters = ["b", "c"]): number => {
-      const tracker = servingTracker();
-      const from = tracker.now;
-      while (tracker.state.role === "tracker" && tracker.now < from + 60_000) {
-        tracker.now += 200;
-        const reply = { kind: "HB_R", epoch: 1, seq: 1, lag: 75 } as const;
-        if (tracker.now - from <= repliesForMs) {
-          for (const voter of voters) receive(tracker, voter, reply);
-        }
-        timeOut(tracker);
-        assert.ok(!isServing(tracker.state, tracker.now));
-      }
-      return tracker.now - from;
-    };
-    assert.equal(timeInRole(Infinity), 80 * 150);
-    assert.equal(timeInRole(1_000), 1_000 + 8 * 150);
-    assert.ok(timeInRole(Infinity, ["b"]) <= 8 * 150, "one slow voter is no lagging quorum");
   });
 });
 
