@@ -182,12 +182,14 @@ export class PeerLink {
   }
 
   /** Returns the time at which `wait` needs a probe. */
-  #probeTime({ waiter: { graceMs }, startedAt, firstProbe }: Wait): number {
+  #probeTime({ waiter: { graceMs, silenceMs }, startedAt, firstProbe }: Wait): number {
     const [roundTripMs, floors, open] = [this.#roundTripMs, this.floors, this.#openProbe];
     let dueAt = startedAt;
     if (graceMs !== undefined) {
       const since = Math.max(startedAt, this.#lastReportAt);
-      dueAt = since + probeIntervalMs(roundTripMs, floors, since - startedAt);
+      // The peer needs the time to answer before it would count as silent.
+      const latestMs = patienceMs(roundTripMs, silenceMs) / 2;
+      dueAt = since + Math.min(probeIntervalMs(roundTripMs, floors, since - startedAt), latestMs);
       dueAt = Math.max(dueAt, startedAt + graceMs);
     }
     if (open === undefined) return dueAt;

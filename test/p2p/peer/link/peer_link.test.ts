@@ -102,6 +102,14 @@ describe("a wait on a link", () => {
     assert.equal(await clock.run(end), 25_000);
   });
 
+  it("continues for as long as the peer answers every probe", async () => {
+    const { request, pass } = createLink(1);
+    let hasEnded = false;
+    void request(5_000).then(() => hasEnded = true);
+    await pass(120_000);
+    assert.equal(hasEnded, false);
+  });
+
   it("ends although the peer answers probes, if its request keeps getting lost", async () => {
     const { clock, request } = createLink(1);
     assert.equal(await clock.run(request(5_000, "lost")), 5_101);
