@@ -176,13 +176,11 @@ export class HolderStalledError extends SharingError {
   readonly code = "stalled";
   /** The ID of the peer that timed out. */
   readonly holder: string;
-  /** A sentence about the probable cause, which the download's own error repeats. */
-  declare readonly advice?: string;
 
+  /** @param advice a sentence about the probable cause */
   constructor(holder: string, what: string, ms: number, advice?: string) {
     const message = `${holder} did not send ${what} within ${Math.round(ms)} ms`;
     super(advice === undefined ? message : `${message}. ${advice}`);
-    if (advice !== undefined) this.advice = advice;
     this.holder = holder;
   }
 }
@@ -195,8 +193,10 @@ export class NoHolderError extends SharingError {
   readonly code = "no_holder";
 
   constructor(name: string, tried: number, options?: ErrorOptions) {
+    const cause = options?.cause;
+    const why = cause instanceof HolderStalledError ? `. ${cause.message}` : "";
     super(
-      `No peer could provide ${escapeName(name)}: tried ${pluralize(tried, "holder")}`,
+      `No peer could provide ${escapeName(name)}: tried ${pluralize(tried, "holder")}${why}`,
       options,
     );
   }
@@ -222,7 +222,7 @@ export class IncompleteError extends SharingError {
   ) {
     const listed = missing.length > 200 ? `${missing.slice(0, 199)}…` : missing;
     const cause = options?.cause;
-    const why = cause instanceof HolderStalledError && cause.advice !== undefined
+    const why = cause instanceof HolderStalledError
       ? `did not arrive. ${cause.message}`
       : "could not be found on any peer";
     super(

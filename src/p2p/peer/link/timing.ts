@@ -17,8 +17,8 @@ export interface Floors {
 
 /** How long a download waits for a sign of life before it drops one of several holders. */
 export const HOLDER_TIMEOUT_MS = 3_000;
-/** The same for the only holder, without which the download fails. */
-export const LAST_HOLDER_TIMEOUT_MS = 30_000;
+/** How long a request to the only holder waits for a sign of life. */
+export const LAST_HOLDER_TIMEOUT_MS = 35_000;
 
 export const LOCAL_FLOORS: Floors = {
   probeMs: 100,

@@ -2,7 +2,7 @@
 
 import { backoffDelay } from "../../../actors/backoff.ts";
 import { unlessAborted } from "../../../actors/clock.ts";
-import type { Abortable } from "../../../actors/mod.ts";
+import { type Abortable, AskTimeoutError } from "../../../actors/mod.ts";
 import {
   BadChunkError,
   BadManifestError,
@@ -141,7 +141,7 @@ export class HolderHealth {
         const hasAlternative = this.#swarm.membersExcept(this.#id).some(({ lacks }) =>
           lacks.size === 0
         );
-        if (!hasAlternative && await isServing?.(this.#id)) sign = "working";
+        if (!hasAlternative && await isServing?.(this.#id, clock.now() - since)) sign = "working";
       }
       if (judgeRequest(sign, clock.now() - since, true) === "drop") return 0;
       this.#overdueUntil = Math.max(this.#overdueUntil, since);
@@ -151,9 +151,14 @@ export class HolderHealth {
       const advice = sign === "queued" ? policy?.queueAdvice : undefined;
       return new HolderStalledError(this.#id, what, clock.now() - since, advice);
     };
-    const reply = await withExtendableTimeout(clock, ms, signal, late, send, extend);
-    this.#isSilent = false;
-    return reply;
+    try {
+      const reply = await withExtendableTimeout(clock, ms, signal, late, send, extend);
+      this.#isSilent = false;
+      return reply;
+    } catch (error) {
+      // A call's timeout advises a longer limit, which a download does not offer.
+      throw error instanceof AskTimeoutError ? late() : error;
+    }
   }
 
   /**

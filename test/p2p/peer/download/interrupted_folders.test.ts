@@ -1,4 +1,4 @@
-// The only holder of a folder crashes, stops or deletes files during the folder's download.
+// The only holder of a folder crashes, stops, hangs or deletes files during the folder's download.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -47,6 +47,29 @@ for (const [size, downloads] of [[100_000], [270_000], [270_000, 1]]) {
     assert.ok(failed.length > 32 && ms < 8_000, `${failed.length} files failed after ${ms} ms`);
   });
 }
+
+for (const size of [10, 270_000]) {
+  costly.testIf(size > 10)(
+    `files of ${size} bytes share one wait for a holder that hangs`,
+    async () => {
+      await using world = await start(createFiles(20 * size, 20));
+      const pause = world.cluster.faults.pause(3);
+      const { failed, ms } = await world.cluster.peer(2).downloadFolder(FOLDER);
+      assert.equal(failed.length, 20);
+      for (const { why } of failed) assert.match(why, /peer-3 did not send .* within 35\d{3} ms/);
+      assert.ok(ms > 105_000 && ms < 125_000, `failed after ${ms} ms`);
+      await pause.undo();
+      assert.equal((await world.cluster.peer(2).downloadFolder(FOLDER)).files, 20);
+    },
+  );
+}
+
+test("a folder download outlasts a holder that hangs for 100 s", async () => {
+  await using world = await start(createFiles(30, 3));
+  world.cluster.faults.pause(3).after(100_000);
+  const { files, failed } = await world.cluster.peer(2).downloadFolder(FOLDER);
+  assert.deepEqual([files, failed], [3, []]);
+});
 
 for (const [count, mode] of [[10, "replace"], [40, "replace"], [10, "follow"], [40, "follow"]]) {
   costly.test(`an interrupted update of ${count} files with ${mode} lists the old files as failed`, async () => {

@@ -299,7 +299,10 @@ describe("download() without a known manifest", () => {
     });
     await assert.rejects(w.clock.run(done), (error) => {
       assert.ok(error instanceof NoHolderError);
-      assert.match(error.message, /No peer could provide "music\/song.bin": tried 1 holder$/);
+      assert.match(
+        error.message,
+        /"music\/song.bin": tried 1 holder\. a did not send the manifest/,
+      );
       assert.equal((error.cause as { code: string }).code, "stalled");
       return true;
     });
