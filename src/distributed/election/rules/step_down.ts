@@ -66,14 +66,15 @@ function quorumLag({ settings, config, lagging, acks, ackBase }: State): number 
 
 /**
  * Returns until when the replies of a slow quorum excuse the tracker, or `NEVER`. The tracker is
- * not part of that quorum, or one slow voter of three would keep a slow tracker in its role. Lag
- * that is shorter than the lease does not explain a lasting lack of it.
+ * not part of that quorum, or one slow voter of three would keep a slow tracker in its role. A reply
+ * counts only if its sender or the tracker lags by a whole lease, because less lag cannot explain a
+ * lasting lack of one.
  */
-function slowQuorumUntil({ settings, config, lagging, servedAt }: State): number {
+function slowQuorumUntil({ settings, config, lagging, servedAt, lag: ownLag }: State): number {
   const quorum = quorumOf(settings, config);
   if (lagging.length < quorum) return NEVER;
   const times = lagging
-    .filter(({ peer, lag }) => lag >= settings.lease && isVoter(config, peer))
+    .filter(({ peer, lag }) => Math.max(lag, ownLag) >= settings.lease && isVoter(config, peer))
     .map((each) => each.reportedAt);
   const reportedAt = times.sort((a, b) => b - a)[quorum - 1] ?? NEVER;
   return Math.min(

@@ -98,6 +98,10 @@ describe("stepDownAt()", () => {
       { lagging: lagging({ b: 600, c: 600, x: 600, y: 600 }, 2_000) },
       LEASE_MS,
     ],
+    "eight timeouts after the reports of a little lag, if its own lag is long": [
+      { lag: LEASE_MS, lagging: lagging({ b: 37, c: 37, d: 37 }, 2_000) },
+      2_000 + 8 * TIMEOUT_MS,
+    ],
     "only later by a quorum's lag that is shorter than the lease": [
       { lagging: lagging({ ...slow, d: LEASE_MS - 1 }, 2_000) },
       2 * LEASE_MS - 1,
