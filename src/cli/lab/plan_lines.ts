@@ -20,10 +20,10 @@ export function planLines(schedule: Schedule): string[] {
     ...work.map((one) => `  ${one.id.padEnd(7)}  ${workText(one)}`),
     `  end      after ${formatDuration(until)}, then ${formatDuration(quiet)} to recover`,
     `  checks   ${
-      checks.map(({ check, within, stat, op, limit }) =>
+      checks.map(({ check, within, stat, op, limit, written = limit }) =>
         stat === undefined
           ? `${check}${within === undefined ? "" : ` within ${formatDuration(within)}`}`
-          : `${stat} ${op} ${limit}`
+          : `${stat} ${op} ${written}`
       ).join(", ")
     }`,
   ];

@@ -106,11 +106,15 @@ function checkLines(
   const room = Math.max(...counts.map((count) => count.length));
   const rows = [
     ...checks.map((one, i) => ({
-      check: one.check,
+      check: one.label ?? one.check,
       verdict: verdictOfCounts(one),
       notes: [counts[i]!.padStart(room), ...listCheckMessages(one)],
     })),
-    ...thresholds.map(({ check, verdict, message }) => ({ check, verdict, notes: [message] })),
+    ...thresholds.map(({ check, label = check, verdict, message }) => ({
+      check: label,
+      verdict,
+      notes: [message],
+    })),
   ];
   const width = Math.max(...rows.map(({ check }) => check.length));
   const verdicts = rows.map(({ verdict }) => verdict);
@@ -147,7 +151,7 @@ function formatSeeds(seeds: readonly string[]): string {
 function measuredLines(measured: readonly StatValue[], runs: number, style: Style): string[] {
   const names = measured.map(({ stat }) => printable(stat));
   const values = measured.map(({ value, unit, lowerBound }) =>
-    value === undefined ? "-" : markLowerBound(formatValue(value, unit), lowerBound)
+    value === undefined ? "-" : markLowerBound(formatValue(value, unit), lowerBound, unit)
   );
   const counts = measured.map((one) => describeEvidence(one, runs));
   const widthOf = (texts: readonly string[]): number => Math.max(...texts.map(displayWidth));
@@ -240,9 +244,11 @@ function statisticsLines(
   }
   if (kinds.length > 0) lines.push(`${style.dim("  MESSAGES")}   per run: ${kinds.join("   ")}`);
   if (downloads.done + downloads.failed > 0) {
-    const { done, late, failed } = downloads;
+    const { done, late, failed, unfinished = 0 } = downloads;
     const caveat = late === undefined ? "" : ` (${late} only after "until" undid a fault)`;
-    lines.push(`${style.dim("  DOWNLOADS")}  ${done} done${caveat}, ${failed} missing`);
+    const counts = [`${done} done${caveat}`, `${failed - unfinished} missing`];
+    if (unfinished > 0) counts.push(`${unfinished} unfinished`);
+    lines.push(`${style.dim("  DOWNLOADS")}  ${counts.join(", ")}`);
   }
   if (spurious.count > 0) {
     lines.push(`  ${pluralize(spurious.count, "spurious election")} (not caused by a fault)`);
@@ -323,10 +329,10 @@ function outcomeLines(input: SummaryInput, style: Style): string[] {
       `        ${why}`
     ),
     ...(summary?.checks ?? []).flatMap((one) =>
-      listCheckMessages(one).map((reason) => `        ${one.check}: ${reason}`)
+      listCheckMessages(one).map((reason) => `        ${one.label ?? one.check}: ${reason}`)
     ),
-    ...verdict.thresholds.filter((one) => one.verdict !== "pass").map(({ check, message }) =>
-      `        ${check}: ${message}`
+    ...verdict.thresholds.filter((one) => one.verdict !== "pass").map((one) =>
+      `        ${one.label ?? one.check}: ${one.message}`
     ),
     ...(verdict.verdict === "pass"
       ? []

@@ -2,6 +2,7 @@
 
 import type { CheckResult, Verdict } from "../results/run_result.ts";
 import type { PlannedCheck } from "../scenario/schedule.ts";
+import { formatInUnitOf, parseLimit } from "../scenario/thresholds.ts";
 import {
   boundsOf,
   countSamples,
@@ -37,7 +38,16 @@ export function stoppedEarly({ stats, checks = [] }: CheckedRun): boolean {
  */
 export function evaluateStatistic(
   runs: readonly CheckedRun[],
-  { stat: name = "", op = "<", limit = 0 }: PlannedCheck,
+  planned: PlannedCheck,
+): Omit<CheckResult, "check"> {
+  const { stat, op, written } = planned;
+  const result = compareWithLimit(runs, planned);
+  return written === undefined ? result : { label: `${stat} ${op} ${written}`, ...result };
+}
+
+function compareWithLimit(
+  runs: readonly CheckedRun[],
+  { stat: name = "", op = "<", limit = 0, written = "" }: PlannedCheck,
 ): Omit<CheckResult, "check"> {
   const recorded = listRecorded(runs);
   const stat = lookUpStat(name, recorded);
@@ -54,10 +64,13 @@ export function evaluateStatistic(
     return { verdict: "inconclusive", message: `${name}: no samples`, limit };
   }
   const verdict = judgeBounds(low, high, op, limit);
-  const value = markLowerBound(formatStatistic(low, stat.unit), high > low);
+  const format = (value: number): string =>
+    formatInUnitOf(written, value, (text) => parseLimit(name, text)) ??
+      formatStatistic(value, stat.unit);
+  const value = markLowerBound(format(low), high > low, stat.unit);
   const evidence = runs.length === 1
     ? describeSampleCount(n, samples.unfinished.length)
-    : describeRuns(stat, runs);
+    : describeRuns(stat, runs, format);
   return {
     verdict,
     message: `${name} is ${value} (${evidence})`,
@@ -79,11 +92,15 @@ export function findFarthestMiss<Run extends CheckedRun>(
   return misses.sort((a, b) => b.by - a.by)[0]?.run;
 }
 
-function describeRuns(stat: Stat, runs: readonly MeasuredRun[]): string {
+function describeRuns(
+  stat: Stat,
+  runs: readonly MeasuredRun[],
+  format: (value: number) => string,
+): string {
   const measured = measureStat(stat, runs);
   const evidence = describeEvidence(measured, runs.length);
   if (measured.ci === undefined) return evidence;
-  return `${evidence}, ${describeUncertainty(measured, (end) => formatStatistic(end, stat.unit))}`;
+  return `${evidence}, ${describeUncertainty(measured, format)}`;
 }
 
 /**

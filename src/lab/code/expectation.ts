@@ -3,7 +3,7 @@
 import { InvalidOptionError } from "../../actors/mod.ts";
 import type { CheckResult } from "../results/run_result.ts";
 import { parseDuration } from "../scenario/quantities.ts";
-import { parseLimit } from "../scenario/thresholds.ts";
+import { formatInUnitOf, hasUnit, parseLimit } from "../scenario/thresholds.ts";
 
 /** An assertion on a number, created by {@linkcode Controls.expect}. */
 export class Expectation {
@@ -53,10 +53,14 @@ export class Expectation {
       throw new InvalidOptionError("limit", given, "a number, or a limit such as 2s, 1MiB or 10%");
     }
     const ok = holds(this.#value, limit);
+    const written = typeof given === "string" && hasUnit(given) ? given.trim() : "";
+    const figure = formatInUnitOf(written, this.#value, (text) => this.#parseLimit(text)) ??
+      Math.round(this.#value * 10) / 10;
     this.#add({
       check: `${this.#what} ${op} ${limit}`,
+      ...(written !== "" && { label: `${this.#what} ${op} ${written}` }),
       verdict: ok ? "pass" : "fail",
-      message: `${this.#what} is ${Math.round(this.#value * 10) / 10}`,
+      message: `${this.#what} is ${figure}`,
       measured: this.#value,
       limit,
       ...(!ok && { culprit: this.#what }),

@@ -14,6 +14,9 @@ interface Outcome {
   readonly starts: ReadonlyMap<string, readonly number[]>;
 }
 
+/** The kind of the note about a `slow` fault that delayed no event of an idle peer. */
+export const IDLE_SLOWDOWN = "idle-slowdown";
+
 /** A restart is late if it prolongs the outage by this much, and by half of its duration. */
 const MIN_LATE_RESTART_MS = 100;
 
@@ -77,12 +80,10 @@ function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): It
   const isShort = Number(fault.with["ms"]) < timersOf(schedule.cluster).heartbeat;
   if (result.mode !== "sim" || !isShort) return;
   // The fault then stands for the cost of a message, and not for a delay.
-  const isAboutLoad = schedule.measure?.some((stat) => stat.startsWith("peer:")) ||
-    fault.peers.some((peer) => isSaturated(peer, result.stats.load));
-  if (isAboutLoad) return;
+  if (fault.peers.some((peer) => isSaturated(peer, result.stats.load))) return;
   const text = "did not delay events that reached an idle peer, because a simulated peer is " +
     'busy after each event. To delay every message, use a "link" fault with "delay".';
-  yield { kind: "idle-slowdown", text };
+  yield { kind: IDLE_SLOWDOWN, text };
 }
 
 /** A reordered message is late by one latency, which is tiny by default. */

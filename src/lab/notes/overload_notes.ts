@@ -1,15 +1,7 @@
-// Finds what overloaded a run of the cluster, and whether the cluster was unusable as a result.
+// Finds what overloaded a run of the cluster.
 
-import { pluralize } from "../../actors/util/text.ts";
 import { formatDuration } from "../../actors/util/units.ts";
-import {
-  type FiredFault,
-  type LoadStats,
-  measuredMs,
-  type RunResult,
-  type TraceLine,
-} from "../results/run_result.ts";
-import { sum } from "../statistics/descriptive.ts";
+import type { LoadStats, RunResult, TraceLine } from "../results/run_result.ts";
 import type { NoteDraft } from "./run_notes.ts";
 
 /** A peer is saturated if it was busy for this share of the run. */
@@ -18,10 +10,6 @@ const SATURATED_BUSY_SHARE = 0.9;
 const SATURATED_WAIT_MS = 500;
 /** A process is starved if its main thread could not run for this share of the run. */
 const STARVED_SHARE = 0.2;
-/** The share of searches without a result from which a run has a note. */
-const LOST_SEARCH_SHARE = 0.1;
-/** A search that was open for less time may have begun just before the end of the run. */
-const STUCK_SEARCH_MS = 1_000;
 /** The number of saturated peers that a note names after the worst one. */
 const MAX_OTHER_PEERS = 3;
 
@@ -41,8 +29,6 @@ export function* findOverloadNotes(
   // In a starved process, messages wait for the machine and not for their peer.
   if (stalledMs > STARVED_SHARE * result.ms) yield describeStarvation(stalledMs / result.ms);
   else if (saturated.length > 0) yield describeSaturation(saturated, load!, journal);
-  yield* findMissingTracker(result);
-  yield* findLostSearches(result);
 }
 
 function formatShare(share: number): string {
@@ -81,37 +67,4 @@ function describeSaturation(
 function listTrackers(journal: readonly TraceLine[]): (string | undefined)[] {
   const wins = journal.filter(({ kind }) => kind === "election.win");
   return wins.filter((_, i) => (wins[i + 1]?.t ?? Infinity) > 0).map(({ peer }) => peer);
-}
-
-/** An outage that lasts as long as its fault, such as a partition, is what the scenario states. */
-function* findMissingTracker(result: RunResult): Iterable<NoteDraft> {
-  const { fired, stats: { unavailable, spurious } } = result;
-  const ms = measuredMs(result);
-  const faultMs = sum(
-    fired.filter(canDisableTracker).map(({ at, undoneAt = at }) => undoneAt - at),
-  );
-  const isRepeating = spurious > 1;
-  if (unavailable - (isRepeating ? 0 : faultMs) <= ms / 2) return;
-  const elections = isRepeating ? `, and held ${pluralize(spurious, "spurious election")}` : "";
-  const text = `the cluster had no tracker for ${formatShare(unavailable / ms)} of the run` +
-    `${elections}. If its peers are slow or distant, use a profile with longer timeouts.`;
-  yield { kind: "no-tracker", text };
-}
-
-/** A fault that only delays a peer or its messages leaves the election possible. */
-function canDisableTracker({ verb, with: { blocked, held, loss } }: FiredFault): boolean {
-  return verb === "link" ? Boolean(blocked || held || loss) : verb !== "slow";
-}
-
-function* findLostSearches({ stats }: RunResult): Iterable<NoteDraft> {
-  const count = (field: "started" | "failed" | "unfinished"): number =>
-    sum(stats.searches?.map((peer) => peer[field]) ?? []);
-  const isStuck = stats.samples?.["search.time"]?.unfinished.some((ms) => ms >= STUCK_SEARCH_MS);
-  const unfinished = isStuck ? count("unfinished") : 0;
-  const lost = count("failed") + unfinished;
-  if (lost <= LOST_SEARCH_SHARE * count("started")) return;
-  const outcome = unfinished > 0 ? "failed or did not finish" : "failed";
-  const text = `${lost} of ${pluralize(count("started"), "search", "searches")} ${outcome}. ` +
-    "To check searches, set thresholds on searches:failed and search.time.";
-  yield { kind: "lost-searches", text };
 }

@@ -5,32 +5,37 @@ import type { RunResult } from "../results/run_result.ts";
 import type { ClusterPlan } from "../scenario/schedule.ts";
 import { collectBurstNotes } from "./burst_notes.ts";
 import { collectLiveNotes } from "./live_notes.ts";
+import { collectPhaseNotes } from "./phase_notes.ts";
+import { isRelevant } from "./relevance.ts";
 import { inRuns } from "./run_notes.ts";
 import { collectSystemNotes } from "./system_notes.ts";
 import { collectTotalNotes } from "./total_notes.ts";
 
+/** @param selected the statistics that the user selected */
 export function collectNotes(
   results: readonly RunResult[],
   cluster: ClusterPlan | undefined,
+  selected: readonly string[] = [],
 ): string[] {
   return [
     // In simulation, lag comes from the scenario's own faults.
     ...results[0]?.mode === "live" ? collectLiveNotes(results, cluster) : [],
     ...collectTotalNotes(results),
-    ...mergeRunNotes(results),
+    ...mergeRunNotes(results, selected),
     ...collectBurstNotes(results, cluster),
+    ...collectPhaseNotes(results, cluster),
     ...collectSystemNotes(results),
   ];
 }
 
 /** Returns one note for each topic. Its details are those of the first run that has the topic. */
-function mergeRunNotes(results: readonly Pick<RunResult, "seed" | "notes">[]): string[] {
+function mergeRunNotes(results: readonly RunResult[], selected: readonly string[]): string[] {
   const topics = new Map<
     string,
     { readonly seed: string; readonly message: string; runs: number }
   >();
-  for (const { seed, notes = [] } of results) {
-    for (const { topic, message } of notes) {
+  for (const { seed, stats, notes = [] } of results) {
+    for (const { topic, message } of notes.filter((note) => isRelevant(note, stats, selected))) {
       if (!topics.has(topic)) topics.set(topic, { seed, message, runs: 0 });
       topics.get(topic)!.runs++;
     }

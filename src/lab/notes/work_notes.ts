@@ -9,6 +9,14 @@ export const NEVER_FIRED: NoteDraft = {
   text: 'never ran, because its trigger did not fire. Change the trigger, or set a later "until".',
 };
 
+export function describeCutDownloads(count: number): NoteDraft {
+  const text =
+    `the run ended with ${pluralize(count, "download")} unfinished, while data was still ` +
+    'arriving. Unfinished downloads count in downloads.failed. Set a later "until" or a longer ' +
+    '"quiet", or wait with c.until.done() in a program.';
+  return { kind: "cut-downloads", text };
+}
+
 export function describeTooFewPeers(found: number, wanted: number): NoteDraft {
   const peers = found === 0 ? "no peer" : `only ${found} of ${pluralize(wanted, "peer")}`;
   return { kind: "too-few-peers", text: `found ${peers} to run on. Select more peers with "who".` };

@@ -35,7 +35,7 @@ export function listChecks(
   { checks }: Summary,
 ): CheckRow[] {
   const recorded = listRecorded(results);
-  const perRun = checks.map(({ check, pass, fail, inconclusive, firstFailure }) => {
+  const perRun = checks.map(({ check, label = check, pass, fail, inconclusive, firstFailure }) => {
     const outcomes = results.flatMap(({ seed, checks }) =>
       checks.filter((one) => one.check === check).map((one) => ({ ...one, seed }))
     );
@@ -43,7 +43,7 @@ export function listChecks(
     const [slowest] = outcomes.toSorted((a, b) => (b.measured ?? 0) - (a.measured ?? 0));
     const shown = broken[0] ?? outcomes.find(({ verdict }) => verdict !== "pass") ?? slowest;
     return {
-      check,
+      check: label,
       verdict: combineVerdicts(outcomes),
       passed: `${pass} of ${pass + fail + inconclusive} passed`,
       result: shown === undefined ? "" : formatCheckResult(shown, recorded),
@@ -52,7 +52,7 @@ export function listChecks(
     };
   });
   const together = thresholds.map((threshold) => ({
-    check: threshold.check,
+    check: threshold.label ?? threshold.check,
     verdict: threshold.verdict,
     passed: "all runs combined",
     result: formatCheckResult(threshold, recorded),
@@ -97,12 +97,12 @@ function renderSeeds(seeds: readonly string[]): HtmlChild {
 }
 
 function formatCheckResult(
-  { check, message, mended, measured, limit }: CheckResult,
+  { check, label, message, mended, measured, limit }: CheckResult,
   recorded: RecordedUnits,
 ): string {
   const text = mended === undefined ? message : `${message}; ${mended}`;
-  // The message already states the measured value.
-  if (measured === undefined || limit === undefined) return text;
+  // The message already states the measured value, and a label states the limit with its unit.
+  if (measured === undefined || limit === undefined || label !== undefined) return text;
   // The name of a threshold begins with its statistic. Every other check limits a time.
   const [, stat] = /^(.+) [<>=]=? \S+$/.exec(check) ?? [];
   const unit = stat === undefined ? "ms" : lookUpStat(stat, recorded)?.unit;

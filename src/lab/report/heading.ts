@@ -50,17 +50,19 @@ export function renderMatrixHeading(matrix: Matrix, input: ReportInput, summary:
   const { rows } = matrix;
   const { verdict, summary: sentence } = evaluateMatrix(matrix);
   const sentences = `${sentence} ${describeRunsPerSetting(rows)} ${describeMode(summary)}.`;
-  const incomplete = rows.filter(({ results = [] }) => countDownloads(results, "failed") > 0)
-    .map(({ settings }) => formatSettings(settings));
-  const where = incomplete.length === rows.length
-    ? "every setting"
-    : shorten(incomplete).join("; ");
+  const renderSettings = (outcome: "failed" | "unfinished", words: string): Markup | false => {
+    const names = rows.filter(({ results = [] }) => countDownloads(results)[outcome] > 0)
+      .map(({ settings }) => formatSettings(settings));
+    const where = names.length === rows.length ? "every setting" : shorten(names).join("; ");
+    return names.length > 0 && renderNote(`Downloads ${words} with ${where}.`);
+  };
   return renderTitle(matrix.scenario, input, [
     renderVerdict(verdict, rows.flatMap(({ results = [] }) => results), sentences),
     rows.filter((row) => row.verdict === "fail").map(({ settings, run }) =>
       html`<p class="caveat">Failed: ${formatSettings(settings)} (run <code>${run}</code>)</p>`
     ),
-    incomplete.length > 0 && html`<p class="caveat">Downloads failed with ${where}.</p>`,
+    renderSettings("failed", "failed"),
+    renderSettings("unfinished", "were unfinished"),
     mergeSettingNotes(rows).map(renderNote),
   ]);
 }
@@ -82,21 +84,31 @@ function renderTitle(title: string, { schedule, matrix }: ReportInput, outcome: 
   `;
 }
 
-/** A scenario can pass its checks although downloads failed, so those get their own badge. */
+/** A scenario can pass its checks although downloads did not complete, so those get their own badge. */
 function renderVerdict(verdict: Verdict, runs: readonly MeasuredRun[], sentences: string): Markup {
-  const failed = countDownloads(runs, "failed");
-  const all = pluralize(failed + countDownloads(runs, "done"), "download");
+  const counts = countDownloads(runs);
+  const all = pluralize(sum(Object.values(counts)), "download");
+  const badges = (["failed", "unfinished"] as const).map((outcome) =>
+    counts[outcome] > 0 &&
+    html`<strong class="verdict warning">${counts[outcome]} of ${all} ${outcome}</strong>`
+  );
   return html`
     <p class="outcome">
       <strong class="verdict ${verdict}">${verdict.toUpperCase()}</strong>
-      ${failed > 0 && html`<strong class="verdict warning">${failed} of ${all} failed</strong>`}
+      ${badges}
       <span>${sentences}</span>
     </p>
   `;
 }
 
-function countDownloads(runs: readonly MeasuredRun[], outcome: "done" | "failed"): number {
-  return sum(runs.map(({ stats }) => stats.downloads[outcome]));
+/** Unlike `failed` in a run's statistics, this `failed` omits the unfinished downloads. */
+function countDownloads(
+  runs: readonly MeasuredRun[],
+): Record<"done" | "failed" | "unfinished", number> {
+  const total = (field: "done" | "failed" | "unfinished"): number =>
+    sum(runs.map(({ stats }) => stats.downloads[field] ?? 0));
+  const unfinished = total("unfinished");
+  return { done: total("done"), failed: total("failed") - unfinished, unfinished };
 }
 
 function describeMode({ mode }: Summary): string {

@@ -91,7 +91,7 @@ export function formatCell(
 ): string {
   if (value === undefined) return "-";
   const text = formatEstimate(value, ci, format ?? ((one) => formatValue(one, unit)));
-  return markLowerBound(text, lowerBound);
+  return markLowerBound(text, lowerBound, unit);
 }
 
 /** Returns a string such as `20 runs per setting`, or `7 to 20 runs per setting` after a stop. */

@@ -49,7 +49,9 @@ export function listKeyFigures(
 export function renderKeyFigures(figures: readonly StatValue[], runs: number): Markup | false {
   const items = figures.map((one) => {
     const format = (value: number): string => formatQuantity(value, one.unit);
-    const value = one.value === undefined ? "-" : markLowerBound(format(one.value), one.lowerBound);
+    const value = one.value === undefined
+      ? "-"
+      : markLowerBound(format(one.value), one.lowerBound, one.unit);
     const basis = [runs > 1 && describeUncertainty(one, format), describeEvidence(one, runs)]
       .filter(Boolean);
     return html`

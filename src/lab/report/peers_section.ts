@@ -13,7 +13,7 @@ import {
   type SampleSet,
   splitGroup,
 } from "../statistics/mod.ts";
-import { findSelections, listGroupsOf } from "../statistics/peer_groups.ts";
+import { findSelections, hasStuckSearch, listGroupsOf } from "../statistics/peer_groups.ts";
 import { renderSparkline, renderStepChart, type Series } from "./charts.ts";
 import { describeDataSource, listFaultShades } from "./cluster_run.ts";
 import { renderFigureRow } from "./figure.ts";
@@ -35,8 +35,10 @@ interface PeerRow extends PeerActivity {
   /** Time of the first request. Undefined if the peer requested nothing. */
   readonly arrival: number | undefined;
   readonly times: SampleSet;
-  /** The number of downloads that did not complete. */
+  /** The number of downloads that ended with an error. */
   readonly failed: number;
+  /** The number of downloads that were still running at the end of the run. */
+  readonly unfinished: number;
   /** The bytes of `sent` that no download accepted. Runs of earlier releases did not count them. */
   readonly wasted?: number;
 }
@@ -153,6 +155,7 @@ function listRows(
   const selections = stats && findSelections({ stats, fired });
   return [...peers].sort(([a], [b]) => compareNatural(a, b)).map(([id, activity]) => {
     const downloads = stats?.peers?.downloads.find(({ peer }) => peer === id);
+    const { failed = 0, unfinished = 0 } = downloads ?? {};
     return {
       ...activity,
       ...(stats?.traffic && { sent: 0, wasted: 0, received: 0 }),
@@ -160,7 +163,8 @@ function listRows(
       id,
       group: listGroupsOf(id, groups, selections).map(nameGroup).join(", "),
       arrival: downloads?.arrivedAt ?? activity.progress[0]?.[0],
-      failed: downloads?.failed ?? 0,
+      failed: failed - unfinished,
+      unfinished,
       times: stats?.peers === undefined
         ? { values: activity.transferTimes, unfinished: [] }
         : findMetric(`download.time(${id})`).samples({ stats }),
@@ -207,12 +211,15 @@ function listSeries(rows: readonly PeerRow[]): Series[] {
 function countFailedSearches(id: string, stats: RunStats | undefined): string {
   const searches = stats?.searches?.find(({ peer }) => peer === id);
   if (searches === undefined) return "-";
-  return markLowerBound(`${searches.failed} of ${searches.started}`, searches.unfinished > 0);
+  const isStuck = hasStuckSearch(stats!, (peer) => peer === id);
+  return markLowerBound(`${searches.failed} of ${searches.started}`, isStuck, "count");
 }
 
-function renderTimes({ times, failed }: PeerRow): HtmlChild {
+function renderTimes({ times, failed, unfinished }: PeerRow): HtmlChild {
   const all = atLowerBounds(times);
-  const failures = failed > 0 && html`<strong class="fail">${failed} failed</strong>`;
+  const problems = Object.entries({ failed, unfinished }).filter(([, count]) => count > 0)
+    .map(([outcome, count]) => `${count} ${outcome}`).join(", ");
+  const failures = problems !== "" && html`<strong class="fail">${problems}</strong>`;
   if (all.length === 0) return failures || "-";
   const time = markLowerBound(formatSeconds(mean(all)), times.unfinished.length > 0);
   return [failures && [failures, " "], time, all.length > 1 && ` (mean of ${all.length})`];

@@ -22,7 +22,7 @@ export function renderRanges(sets: readonly NamedSamples[]): Markup {
     const all = distributionOf([samples], unit);
     if (all === undefined) return [];
     const values = (["min", "p50", "max"] as const).map((stat) =>
-      markLowerBound(formatQuantity(all[stat], unit), all.lowerBounds?.includes(stat))
+      markLowerBound(formatQuantity(all[stat], unit), all.lowerBounds?.includes(stat), unit)
     );
     return [[name, all.n, ...values]];
   });

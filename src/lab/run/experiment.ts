@@ -3,7 +3,7 @@
 import type { SystemEvent } from "../../actors/mod.ts";
 import type { FaultVerb } from "../../p2p/cluster/mod.ts";
 import { concludeChecks } from "../checks/evaluate.ts";
-import type { CheckResult, RunResult } from "../results/run_result.ts";
+import { type CheckResult, inOrder, type RunResult } from "../results/run_result.ts";
 import type { PlannedFault, Schedule, Trigger } from "../scenario/schedule.ts";
 import { armTrigger, type TriggerCallback } from "./triggers.ts";
 import { randomForFiring } from "./randomness.ts";
@@ -11,6 +11,10 @@ import { FaultRunner } from "./faults/fault_runner.ts";
 import { findOutcomeNotes } from "../notes/outcome_notes.ts";
 import { findOverloadNotes } from "../notes/overload_notes.ts";
 import { RunNotes } from "../notes/run_notes.ts";
+import { findSearchNotes } from "../notes/search_notes.ts";
+import { isRelevant, listSelectedStats } from "../notes/relevance.ts";
+import { findMissingTracker } from "../notes/tracker_notes.ts";
+import { findMissingQuorum } from "./cluster/cluster_outages.ts";
 import type { Recorder } from "./recorder.ts";
 import type { RunOptions } from "./run_schedule.ts";
 import type { RunEnd } from "./samples.ts";
@@ -241,11 +245,16 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       }
     }
     if (schedule.system === undefined) {
-      for (const note of findOverloadNotes(result, this.recorder.journal, stalledMs)) {
-        this.notes.addAboutRun(note);
-      }
+      const { journal } = this.recorder;
+      const found = [
+        ...findOverloadNotes(result, journal, stalledMs),
+        ...findMissingTracker(result, findMissingQuorum(inOrder(journal), schedule.cluster)),
+        ...findSearchNotes(stats),
+      ];
+      for (const note of found) this.notes.addAboutRun(note);
     }
-    const notes = this.notes.all;
+    const selected = listSelectedStats(schedule);
+    const notes = this.notes.all.filter((note) => isRelevant(note, stats, selected));
     return notes.length === 0 ? result : { ...result, notes };
   }
 

@@ -12,7 +12,8 @@ import {
   type RunEnd,
 } from "./samples.ts";
 
-interface Period {
+/** Times are milliseconds since the start of the run. Without `until`, the period did not end. */
+export interface Period {
   readonly at: number;
   readonly until?: number | undefined;
 }
@@ -94,7 +95,7 @@ export function overlapSamples(counts: readonly LeaderCount[], end: RunEnd): Nam
 }
 
 /** The total is a lower bound if one of its periods did not finish. */
-function measureTotal(periods: readonly Period[], end: RunEnd): Samples {
+export function measureTotal(periods: readonly Period[], end: RunEnd): Samples {
   const ms = totalMs(periods, end);
   return beforeCleanup(periods, end).every(({ at, until }) =>
       endsInTime({ from: at, to: until }, end)

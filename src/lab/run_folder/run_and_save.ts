@@ -1,6 +1,8 @@
 // Runs a schedule with many seeds and saves the results in a folder.
 
 import { toError } from "../../actors/mod.ts";
+import { listSelectedStats } from "../notes/relevance.ts";
+import { collectNotes } from "../notes/summary_notes.ts";
 import type { Mode, RunResult } from "../results/run_result.ts";
 import { type RunOptions, runSchedule } from "../run/mod.ts";
 import type { RunWorker } from "../run/run_worker.ts";
@@ -169,9 +171,11 @@ function judgeRuns(
   };
   if (results.length === 0) return { verdict, results, summary: undefined, schedule };
   const summary = summarise(results, schedule.cluster, schedule.measure);
-  const notes = isPartial
-    ? [`This shard has only ${seeds.length} of the ${totalRuns} runs.`, ...summary.notes]
-    : summary.notes;
+  const notes = [
+    ...isPartial ? [`This shard has only ${seeds.length} of the ${totalRuns} runs.`] : [],
+    // Unlike `summary.notes`, these also take the thresholds into account.
+    ...collectNotes(results, schedule.cluster, listSelectedStats(schedule)),
+  ];
   return {
     verdict,
     results,

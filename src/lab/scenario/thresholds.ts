@@ -1,11 +1,12 @@
 // Reads the limit of a threshold, such as `< 500ms`, and the unit that it is written in.
 
-import { lookUpStat, type Unit } from "../statistics/mod.ts";
+import type { Unit } from "../statistics/metrics.ts";
+import { lookUpStat } from "../statistics/stat.ts";
 import { parseBytes, parseDuration, parseFraction } from "./quantities.ts";
 import type { PlannedCheck } from "./schedule.ts";
 
 /** A parsed threshold, such as `< 500ms`, `>= 3`, `== 0` or `< 10%`. */
-type Threshold = Required<Pick<PlannedCheck, "op" | "limit">>;
+type Threshold = Required<Pick<PlannedCheck, "op" | "limit">> & Pick<PlannedCheck, "written">;
 
 /**
  * Parses a threshold for the statistic `stat`, converting times to milliseconds and percentages to
@@ -15,7 +16,31 @@ export function readThreshold(stat: string, text: string): Threshold | undefined
   const [, op, value = ""] = /^\s*(<=|>=|==|<|>)\s*(.+)$/.exec(text) ?? [];
   if (op === undefined) return undefined;
   const limit = parseLimit(stat, value);
-  return limit === undefined ? undefined : { op: op as Threshold["op"], limit };
+  if (limit === undefined) return undefined;
+  return { op: op as Threshold["op"], limit, ...(hasUnit(value) && { written: value.trim() }) };
+}
+
+/** Returns whether a valid limit is more than a plain number. */
+export function hasUnit(limit: string): boolean {
+  return /[a-z%]/i.test(limit);
+}
+
+/**
+ * Formats `value` in the unit of the limit `written`, such as 0.432 as `43.2%` for `80%`. Returns
+ * undefined if the limit has no single unit, or is in milliseconds.
+ *
+ * @param parse the function that parsed the limit
+ */
+export function formatInUnitOf(
+  written: string,
+  value: number,
+  parse: (limit: string) => number | undefined,
+): string | undefined {
+  const [, unit] = /^[\d.]+\s*([a-z%]+)$/i.exec(written.trim()) ?? [];
+  if (unit === undefined || unit.toLowerCase() === "ms") return undefined;
+  const amount = value / parse(`1${unit}`)!;
+  const rounded = Math.abs(amount) < 1_000 ? Number(amount.toPrecision(4)) : Math.round(amount);
+  return unit === "%" ? `${rounded}%` : `${rounded} ${unit}`;
 }
 
 /** Parses a number, a duration, a size or a percentage. Returns undefined if `value` is invalid. */

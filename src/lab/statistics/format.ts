@@ -14,9 +14,14 @@ export function formatValue(value: number, unit: Unit): string {
   return unit === "ms" ? `${rounded} ms` : String(rounded);
 }
 
-/** Puts `>` before the formatted value of a lower bound. */
-export function markLowerBound(text: string, isLowerBound: boolean | undefined): string {
-  return isLowerBound === true ? `> ${text}` : text;
+/** Marks a lower bound. An unfinished time exceeds its bound, but a count may already be final. */
+export function markLowerBound(
+  text: string,
+  isLowerBound: boolean | undefined,
+  unit: string = "ms",
+): string {
+  if (isLowerBound !== true) return text;
+  return unit === "ms" ? `> ${text}` : `>= ${text}`;
 }
 
 /** Returns a string such as `20 samples` or `3 of 20 unfinished`. */

@@ -196,7 +196,7 @@ export const METRICS: readonly Metric[] = [
   defineMetric(
     "downloads.failed",
     "count",
-    "failed downloads",
+    "failed or unfinished downloads",
     perClusterRun(({ downloads }) => downloads.failed),
   ),
   defineMetric("download.time", "ms", "time from the request of a download until it completes"),
@@ -222,6 +222,12 @@ export const METRICS: readonly Metric[] = [
     "ms",
     "longest wait of a message in a peer's mailbox",
     ({ load }) => perPeer(load?.wait),
+  ),
+  defineMetric(
+    "peer:restarts",
+    "count",
+    "restarts of a peer",
+    ({ load }) => perPeer(load?.restarts),
   ),
   defineMetric(
     "searches:failed",

@@ -13,7 +13,10 @@ const TOTALS: ReadonlyMap<string, "done" | "failed" | "bytes"> = new Map([
 ]);
 
 /** The metrics that a run has by peer even without a download or a search. */
-const LOAD_METRICS: readonly string[] = ["peer:busy", "peer:wait"];
+const LOAD_METRICS: readonly string[] = ["peer:busy", "peer:wait", "peer:restarts"];
+
+/** A search that was open for less time may have begun just before the end of the run. */
+const STUCK_SEARCH_MS = 1_000;
 
 /** The peers that each action and fault selected. */
 type Selections = Pick<PeerStats, "targets">;
@@ -148,17 +151,36 @@ export function addUpSent(
 }
 
 /**
- * Returns the sample of `searches:failed` for some peers, or none if the run did not count it. An
- * unfinished search could still have failed, so it turns the count into a lower bound.
+ * Returns whether some peers have unfinished searches that matter. A steady workload always ends
+ * with a few recent searches, which alone do not.
+ */
+export function hasStuckSearch(
+  { searches = [], samples, peers }: RunStats,
+  isMember: (peer: string) => boolean = () => true,
+): boolean {
+  const times = samples?.["search.time"];
+  if (times === undefined) return false;
+  const waiting = searches.filter(({ peer, unfinished }) => isMember(peer) && unfinished > 0)
+    .map(({ peer }) => peer);
+  return filterSamples(
+    { ...times, peers: peers?.samples["search.time"] ?? [] },
+    (peer) => waiting.includes(peer),
+  ).unfinished.some((ms) => ms >= STUCK_SEARCH_MS);
+}
+
+/**
+ * Returns the sample of `searches:failed` for some peers, or none if the run did not count it. A
+ * stuck search could still have failed, so it turns the count into a lower bound.
  */
 export function addUpFailedSearches(
-  { searches }: RunStats,
+  stats: RunStats,
   isMember: (peer: string) => boolean = () => true,
 ): SampleSet {
+  const { searches } = stats;
   if (searches === undefined) return { values: [], unfinished: [] };
   const members = searches.filter(({ peer }) => isMember(peer));
   const total = sum(members.map(({ failed }) => failed));
-  return members.some(({ unfinished }) => unfinished > 0)
+  return hasStuckSearch(stats, isMember)
     ? { values: [], unfinished: [total] }
     : { values: [total], unfinished: [] };
 }

@@ -58,7 +58,10 @@ test("the table of peers has each peer's arrival, time, bytes, line and limit", 
   const line =
     "up 2.0 MiB/s\nfrom 1.500 s: up 2.0 MiB/s, down 1.0 MiB/s\nfrom 2.500 s: up 2.0 MiB/s";
   assert.deepEqual(readColumn(page, "Arrival"), ["-", "0.500 s", "2.000 s"]);
-  assert.match(readColumn(page, "Download time")!.join(), /^-,0\.5\d\d s,1 failed &gt; 2\.\d+ s$/);
+  assert.match(
+    readColumn(page, "Download time")!.join(),
+    /^-,0\.5\d\d s,1 unfinished &gt; 2\.\d+ s$/,
+  );
   assert.deepEqual(readColumn(page, "Received"), ["0 B", "1.0 MiB", "256 KiB"]);
   assert.deepEqual(readColumn(page, "Line"), [line, "-", "-"]);
   assert.deepEqual(readColumn(page, "Limit"), [
@@ -116,10 +119,15 @@ test("downloads lead a report, and the election is folded unless the tracker was
   assert.deepEqual([isOpen(0), isOpen(1)], [false, true]);
 });
 
-test("failed downloads stand beside the verdict of a passing run", () => {
+test("unfinished and failed downloads stand beside the verdict of a passing run", () => {
   assert.match(
     renderHtml({ ...input, verdict: "pass" }),
-    />PASS<\/strong>\s*<strong[^>]*>1 of 2 downloads failed</,
+    />PASS<\/strong>\s*<strong[^>]*>1 of 2 downloads unfinished</,
+  );
+  const stats = { ...result.stats, downloads: { done: 1, failed: 3, unfinished: 1, bytes: 0 } };
+  assert.match(
+    renderHtml({ ...input, results: [{ ...result, stats }] }),
+    />2 of 4 downloads failed<\/strong>\s*<strong[^>]*>1 of 4 downloads unfinished</,
   );
 });
 

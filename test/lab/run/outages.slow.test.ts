@@ -39,6 +39,11 @@ function randomSchedule(seed: number) {
   return scheduleOf({ cluster: { peers: pick([3, 4, 5]) }, faults, until: UNTIL });
 }
 
+/** The end of a lease is reported afterwards. */
+function happenedAt({ t, data }: TraceLine): number {
+  return t - Number(data?.["lapsed"] ?? 0);
+}
+
 /** The state of the cluster just after the time `t`. */
 function stateAt(t: number, { fired }: RunResult, lines: readonly TraceLine[]) {
   const peers = [...new Set(lines.flatMap(({ peer }) => peer ?? []))];
@@ -66,8 +71,9 @@ function stateAt(t: number, { fired }: RunResult, lines: readonly TraceLine[]) {
   };
   for (const leader of peers.filter((peer) => !isStopped(peer))) {
     const { epoch, role } = lastOf(leader, "peer.role", "peer.up")!;
-    const has = (kind: string) => lines.some((line) => line.kind === kind && line.epoch === epoch);
-    if (role !== "tracker" || (has("election.lease_lost") && !has("election.lease_gained"))) {
+    const own = lines.filter((line) => line.peer === leader && line.epoch === epoch);
+    const has = (kind: string) => own.some((line) => line.kind === kind);
+    if (role !== "tracker" || (has("election.stepdown") && !has("election.lease_gained"))) {
       continue;
     }
     const reached = peers.filter((peer) =>
@@ -75,10 +81,13 @@ function stateAt(t: number, { fired }: RunResult, lines: readonly TraceLine[]) {
     );
     const followers = reached.filter((peer) => following(peer) === following(leader));
     if (2 * followers.length > peers.length) {
-      return { t, epoch, isAgreed: followers.length === reached.length };
+      const count = (kind: string) =>
+        own.filter((line) => line.kind === kind && happenedAt(line) <= t).length;
+      const hasLease = count("election.lease_gained") > count("election.served");
+      return { t, epoch, isAgreed: followers.length === reached.length, hasLease };
     }
   }
-  return { t, epoch: undefined, isAgreed: false };
+  return { t, epoch: undefined, isAgreed: false, hasLease: false };
 }
 
 /** The result rounds the time of an undo to about a microsecond. */
@@ -93,17 +102,19 @@ test("outages match a direct calculation from the trace, and every win is accoun
     const result = await runSchedule(randomSchedule(seed), {
       seed,
       mode: "sim",
-      onLine: (line) => /^(peer\.|lab\.|election\.(win|lease))/.test(line.kind) && lines.push(line),
+      onLine: (line) =>
+        /^(peer\.|lab\.|election\.(win|lease|served|stepdown))/.test(line.kind) && lines.push(line),
     });
     lines.sort((a, b) => a.t - b.t);
     const { stats: { failovers, spurious, unavailable, samples }, fired, undone, ms } = result;
-    const times = new Set([0, ...lines.map(({ t }) => t).filter((t) => t > 0), ms]);
+    const changes = lines.flatMap((line) => [line.t, happenedAt(line)]).sort((a, b) => a - b);
+    const times = new Set([0, ...changes.filter((t) => t > 0), ms]);
     const states = [...times].map((t) => stateAt(t, result, lines));
 
     const healedAt = undone.length > 0 ? UNTIL : ms;
     const measured = states.filter(({ t }) => t < healedAt);
-    const gaps = measured.map(({ t, epoch }, i) =>
-      epoch ? 0 : (measured[i + 1]?.t ?? healedAt) - t
+    const gaps = measured.map(({ t, hasLease }, i) =>
+      hasLease ? 0 : (measured[i + 1]?.t ?? healedAt) - t
     );
     assertClose(unavailable, gaps.reduce((sum, gap) => sum + gap), `seed ${seed}, unavailable`);
 

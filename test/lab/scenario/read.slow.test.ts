@@ -44,6 +44,7 @@ test("parseScenario() converts a file to a schedule in milliseconds and bytes", 
   assert.deepEqual(schedule.checks.at(-1), {
     check: "stat",
     stat: "failover.all.p99",
+    written: "500ms",
     op: "<",
     limit: 500,
   });

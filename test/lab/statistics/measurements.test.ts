@@ -192,7 +192,7 @@ describe("an unfinished sample", () => {
   it("is stated in the message of a threshold", () => {
     assert.equal(
       judge(runs, "failover.max", "< 3s").message,
-      "failover.max is > 1500 ms (5 samples from 5 runs, 1 of 5 unfinished)",
+      "failover.max is > 1.5 s (5 samples from 5 runs, 1 of 5 unfinished)",
     );
   });
 

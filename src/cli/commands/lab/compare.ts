@@ -103,7 +103,7 @@ function formatComparison(
     ...(["mean", "p50", "p90", "max"] as const).map((stat) => {
       const interval = { ...all.intervals, mean: all.ci, max: undefined }[stat];
       const estimate = formatEstimate(all[stat], interval, text);
-      return markLowerBound(estimate, all.lowerBounds?.includes(stat));
+      return markLowerBound(estimate, all.lowerBounds?.includes(stat), unit);
     }),
     ...(differenceIs === undefined ? [] : [String(all.unfinished ?? 0)]),
   ];

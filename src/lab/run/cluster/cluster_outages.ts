@@ -1,10 +1,12 @@
 // Describes the built-in cluster as a group that elects a leader, and finds its outages.
 
-import { quorumOf } from "../../../distributed/election/mod.ts";
+import { isUnsafeVoting, quorumOf } from "../../../distributed/election/mod.ts";
 import type { TraceLine } from "../../results/run_result.ts";
 import type { ClusterPlan } from "../../scenario/schedule.ts";
+import type { Period } from "../outage_samples.ts";
 import { findOutages, type MemberChange, type Outage } from "../outages.ts";
 import { IndirectCauses } from "./indirect_causes.ts";
+import { findLeaseGaps } from "./lease_gaps.ts";
 import { planPeerIds } from "./stage.ts";
 
 /** @param lines the trace, in time order */
@@ -12,7 +14,7 @@ export function clusterOutages(lines: readonly TraceLine[], plan: ClusterPlan): 
   const roles = lines.filter(({ kind }) => kind === "peer.role");
   const members = [...new Set(roles.map(({ peer }) => peer!))];
   const causes = new IndirectCauses(lines, plan);
-  const unleased = findUnleasedEpochs(lines);
+  const unleased = hasLeases(plan) ? findUnleasedEpochs(lines) : new Set();
   return findOutages(lines, {
     members,
     ...(plan.voters !== undefined && { voters: planPeerIds(plan).slice(0, plan.voters) }),
@@ -21,6 +23,45 @@ export function clusterOutages(lines: readonly TraceLine[], plan: ClusterPlan): 
     canServe: ({ epoch }) => !unleased.has(epoch),
     explain: (loss) => causes.explain(loss),
   });
+}
+
+/** Returns the periods in which no tracker could answer: the outages, and the gaps in a lease. */
+export function listUnavailablePeriods(
+  lines: readonly TraceLine[],
+  outages: readonly Outage[],
+  plan: ClusterPlan,
+): readonly Period[] {
+  return hasLeases(plan) ? [...outages, ...findLeaseGaps(lines, outages)] : outages;
+}
+
+/**
+ * Returns the periods in which too many voters were down or had lost their votes to elect a tracker.
+ *
+ * @param lines the trace, in time order
+ */
+export function findMissingQuorum(lines: readonly TraceLine[], plan: ClusterPlan): Period[] {
+  let voters: readonly string[] = planPeerIds(plan).slice(0, plan.voters);
+  const absent = new Set<string>();
+  const periods: Period[] = [];
+  let since: number | undefined;
+  for (const line of lines) {
+    const change = readChange(line);
+    if (change === undefined || change.kind === "up") continue;
+    if (change.kind === "voters") voters = change.voters;
+    else if (change.kind === "follows" && !change.isLearner) absent.delete(change.member);
+    else absent.add(change.member);
+    if (voters.filter((voter) => !absent.has(voter)).length < quorumOf(plan, { voters })) {
+      since ??= line.t;
+    } else if (since !== undefined) {
+      periods.push({ at: since, until: line.t });
+      since = undefined;
+    }
+  }
+  return since === undefined ? periods : [...periods, { at: since }];
+}
+
+function hasLeases({ protocol }: ClusterPlan): boolean {
+  return !isUnsafeVoting(protocol);
 }
 
 function readChange({ kind, peer, epoch, role, data = {} }: TraceLine): MemberChange | undefined {
@@ -45,12 +86,15 @@ function readChange({ kind, peer, epoch, role, data = {} }: TraceLine): MemberCh
 }
 
 /**
- * Returns the epochs whose tracker stepped down for lack of a lease, without ever having held one.
- * If the round trip is longer than the lease, peers follow such a tracker, but it serves nothing.
+ * Returns the epochs whose tracker stepped down without ever having held a lease. If the round trip
+ * or its backlog is longer than the lease, peers follow such a tracker, but it serves nothing.
  */
 function findUnleasedEpochs(lines: readonly TraceLine[]): ReadonlySet<number | undefined> {
-  const epochsOf = (wanted: string): (number | undefined)[] =>
-    lines.filter(({ kind }) => kind === wanted).map(({ epoch }) => epoch);
-  const leased = new Set(epochsOf("election.lease_gained"));
-  return new Set(epochsOf("election.lease_lost").filter((epoch) => !leased.has(epoch)));
+  const ofKind = (wanted: string): TraceLine[] => lines.filter(({ kind }) => kind === wanted);
+  const leased = new Set(ofKind("election.lease_gained").map(({ epoch }) => epoch));
+  const winners = new Map(ofKind("election.win").map(({ epoch, peer }) => [epoch, peer]));
+  const ended = ofKind("election.stepdown").filter(({ epoch, peer }) =>
+    winners.get(epoch) === peer
+  );
+  return new Set(ended.map(({ epoch }) => epoch).filter((epoch) => !leased.has(epoch)));
 }

@@ -29,6 +29,11 @@ export class DownloadLog {
     return this.#all;
   }
 
+  /** The entries of {@linkcode all} that have no outcome yet. */
+  get running(): ReadonlySet<SeenDownload> {
+    return new Set(this.#running.keys());
+  }
+
   /** Sets the check of a completed download's content, which {@linkcode verify} runs. */
   addCheck(seen: SeenDownload, check: FileCheck): void {
     this.#checks.set(seen, check);

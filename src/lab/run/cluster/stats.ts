@@ -12,7 +12,7 @@ import {
 } from "../../results/run_result.ts";
 import type { ClusterPlan } from "../../scenario/schedule.ts";
 import type { MessageCounter } from "../message_counter.ts";
-import { countSpurious, outageSamples, totalMs } from "../outage_samples.ts";
+import { countSpurious, measureTotal, outageSamples, totalMs } from "../outage_samples.ts";
 import {
   durationsOf,
   endsInTime,
@@ -21,8 +21,9 @@ import {
   peersOf,
   type RunEnd,
 } from "../samples.ts";
-import { clusterOutages } from "./cluster_outages.ts";
+import { clusterOutages, listUnavailablePeriods } from "./cluster_outages.ts";
 import { measurePhases } from "./failovers.ts";
+import type { SeenSearch } from "./search_log.ts";
 import { planPeerIds } from "./stage.ts";
 
 /** The names that a cluster run measures, which the user's own samples cannot have. */
@@ -46,9 +47,11 @@ interface ClusterRun {
   readonly journal: readonly TraceLine[];
   readonly messages: MessageCounter;
   readonly downloads: readonly SeenDownload[];
+  /** The entries of `downloads` that were still running at the end of the run. */
+  readonly running: ReadonlySet<SeenDownload>;
   /** The number of peers that were due to arrive after the end of the run. */
   readonly missedArrivals?: number;
-  readonly searches: readonly PeerInterval[];
+  readonly searches: readonly SeenSearch[];
   readonly targets: PeerStats["targets"];
   readonly traffic: Traffic;
   readonly load: LoadStats;
@@ -60,11 +63,13 @@ export function computeRunStats(run: ClusterRun): RunStats {
   const { plan, messages, missedArrivals, searches, end } = run;
   const lines = inOrder(run.journal);
   const outages = clusterOutages(lines, plan);
+  const unavailable = listUnavailablePeriods(lines, outages, plan);
   const phases = measurePhases(lines, outages, end);
   const downloads = run.downloads.filter(({ already }) => !already);
-  const totals = totalsByPeer(downloads, lines, end);
-  const total = (field: "done" | "failed" | "bytes"): number =>
-    totals.reduce((sum, peer) => sum + peer[field], 0);
+  const totals = totalsByPeer(downloads, run.running, lines, end);
+  const total = (field: "done" | "failed" | "unfinished" | "bytes"): number =>
+    totals.reduce((sum, peer) => sum + (peer[field] ?? 0), 0);
+  const unfinished = total("unfinished");
   let epochs = 0;
   let lag: number | undefined;
   for (const { kind, t, epoch = 0, data = {} } of lines) {
@@ -77,10 +82,11 @@ export function computeRunStats(run: ClusterRun): RunStats {
     spurious: countSpurious(outages, end),
     epochs,
     messages: messages.byKind,
-    unavailable: totalMs(outages, end),
+    unavailable: totalMs(unavailable, end),
     downloads: {
       done: total("done"),
       failed: total("failed"),
+      ...(unfinished > 0 && { unfinished }),
       bytes: total("bytes"),
       ...(missedArrivals && { missedArrivals }),
     },
@@ -95,11 +101,12 @@ export function computeRunStats(run: ClusterRun): RunStats {
       },
     }),
     traffic: listTraffic(run.traffic, planPeerIds(plan)),
-    load: run.load,
+    load: { ...run.load, restarts: countRestarts(lines, planPeerIds(plan)) },
     searches: countSearches(searches, end),
     ...(lag !== undefined && { lag }),
     samples: {
       ...outageSamples(outages, end, messages),
+      unavailable: measureTotal(unavailable, end),
       ...phases.samples,
       ...messages.samples,
       ...downloadSamples(downloads, end),
@@ -118,19 +125,42 @@ function listTraffic(traffic: Traffic, peers: readonly string[]): NonNullable<Ru
   }).filter(({ sent, received }) => sent + received > 0);
 }
 
+/** Counts the starts of each peer from time 0 that follow an exit. */
+function countRestarts(
+  lines: readonly TraceLine[],
+  peers: readonly string[],
+): Record<string, number> {
+  const restarts = new Map(peers.map((peer) => [peer, 0]));
+  const exited = new Set<string>();
+  for (const { kind, t, peer = "" } of lines) {
+    if (kind === "peer.down") exited.add(peer);
+    if (kind !== "peer.up" || !exited.delete(peer) || t < 0) continue;
+    restarts.set(peer, restarts.get(peer)! + 1);
+  }
+  return Object.fromEntries(restarts);
+}
+
 function countSearches(
-  searches: readonly PeerInterval[],
+  searches: readonly SeenSearch[],
   end: RunEnd,
 ): NonNullable<RunStats["searches"]> {
   return [...groupBy(searches, ({ peer }) => peer)].map(([peer, own]) => {
-    const failed = own.filter(({ failedAt }) => failedAt !== undefined).length;
+    const failures = own.filter(({ failedAt }) => failedAt !== undefined);
+    const failedWhileDown = failures.filter(({ wasDown }) => wasDown).length;
     const done = own.filter((search) => endsInTime(search, end)).length;
-    return { peer, started: own.length, failed, unfinished: own.length - done - failed };
+    return {
+      peer,
+      started: own.length,
+      failed: failures.length,
+      ...(failedWhileDown > 0 && { failedWhileDown }),
+      unfinished: own.length - done - failures.length,
+    };
   });
 }
 
 function totalsByPeer(
   downloads: readonly SeenDownload[],
+  running: ReadonlySet<SeenDownload>,
   lines: readonly TraceLine[],
   end: RunEnd,
 ): PeerStats["downloads"] {
@@ -139,12 +169,14 @@ function totalsByPeer(
   return [...new Set([...requests.keys(), ...events.keys()])].map((peer) => {
     const own = requests.get(peer) ?? [];
     const completed = own.filter(({ done }) => done !== undefined);
+    const unfinished = own.filter((one) => one.done === undefined && running.has(one)).length;
     return {
       peer,
       ...(own[0] && { arrivedAt: own[0].asked }),
       done: completed.length,
       late: downloadIntervals(completed).filter((one) => !endsInTime(one, end)).length,
       failed: own.length - completed.length,
+      ...(unfinished > 0 && { unfinished }),
       bytes: countBytes(own, events.get(peer) ?? []),
     };
   });

@@ -15,7 +15,8 @@ for (const [tracker, id] of [["2", "peer-2"], ["peer-3", "peer-3"]]) {
     );
     assert.deepEqual(stats.failovers.map(({ lost }) => lost), [id]);
     assert.deepEqual([stats.spurious, notes, verdict], [0, undefined, "pass"]);
-    assert.ok(stats.unavailable <= stats.failovers[0]!.all);
+    // The new tracker gets its lease at most one latency after the peers follow it.
+    assert.ok(stats.unavailable <= stats.failovers[0]!.all + 0.5);
   });
 }
 

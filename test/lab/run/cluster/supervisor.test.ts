@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario, runSchedule, writeYaml } from "../../../../src/lab.ts";
+import { findMetric } from "../../../../src/lab/statistics/mod.ts";
 import { costly } from "../../../support/costly.ts";
 
 async function run(cluster: string, fault: string, seed: number) {
@@ -47,3 +48,19 @@ test("a scenario with a strategy and restart: false is rejected", async () => {
   const text = "scenario: s\ncluster: { restart: false, supervisor: { strategy: one_for_all } }";
   await assert.rejects(parseScenario(text), /supervisor.strategy has no effect/);
 });
+
+for (
+  const [strategy, restarts] of [
+    ["one_for_one", [0, 1, 0]],
+    ["rest_for_one", [0, 1, 1]],
+    ["one_for_all", [1, 1, 1]],
+  ] as const
+) {
+  const title = `peer:restarts counts the restarts of each peer under ${strategy}`;
+  costly.testIf(strategy !== "rest_for_one")(title, async () => {
+    const cluster = `{ peers: 3, supervisor: { strategy: ${strategy} } }`;
+    const stats = await run(cluster, "{ at: 200ms, do: crash, who: 2 }", 1);
+    assert.deepEqual(findMetric("peer:restarts").samples({ stats }).values, restarts);
+    assert.deepEqual(findMetric("peer:restarts(3)").samples({ stats }).values, [restarts[2]]);
+  });
+}

@@ -1,0 +1,54 @@
+// Records the searches that a run requests, through its workload or directly on the cluster.
+
+import type { Cluster } from "../../../p2p/cluster/mod.ts";
+import type { Writable } from "../faults/fired_faults.ts";
+import type { PeerInterval } from "../samples.ts";
+
+/** The start and end of one search. */
+export interface SeenSearch extends PeerInterval {
+  /** Whether the searching peer was down at the start. */
+  readonly wasDown: boolean;
+}
+
+/** The requested searches of a run, and their outcomes so far. */
+export class SearchLog {
+  readonly #now: () => number;
+  readonly #all: SeenSearch[] = [];
+  readonly #downPeers = new Set<string>();
+
+  /** @param now returns the milliseconds since the start of the run */
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  get all(): readonly SeenSearch[] {
+    return this.#all;
+  }
+
+  /** Makes the peers of `cluster` record their searches here, as `DownloadLog.observe` does. */
+  observe(cluster: Cluster): void {
+    cluster.on("peer.down", ({ data }) => void this.#downPeers.add(data.peer));
+    cluster.on("peer.up", ({ data }) => void this.#downPeers.delete(data.peer));
+    const peer = cluster.peer.bind(cluster);
+    cluster.peer = (target) => {
+      const handle = peer(target);
+      const search = handle.search.bind(handle);
+      handle.search = (query) => this.#record(handle.id, () => search(query));
+      return handle;
+    };
+  }
+
+  async #record<T>(peer: string, search: () => Promise<T>): Promise<T> {
+    const wasDown = this.#downPeers.has(peer);
+    const seen: Writable<SeenSearch> = { peer, from: this.#now(), wasDown };
+    this.#all.push(seen);
+    try {
+      const found = await search();
+      seen.to = this.#now();
+      return found;
+    } catch (error) {
+      seen.failedAt = this.#now();
+      throw error;
+    }
+  }
+}
