@@ -8,6 +8,7 @@ import type { ModuleExports } from "../../actors/runtime/core/import_module.ts";
 import { importModule } from "../../actors/runtime/core/import_module.ts";
 import type { ReadOptions, ReadScenario } from "../scenario/parse_scenario.ts";
 import { readScenario } from "../scenario/read_scenario.ts";
+import { readParams } from "./params.ts";
 import { type CodeScenario, NoScenarioError } from "./scenario.ts";
 
 /**
@@ -31,13 +32,19 @@ export function loadsTypeScript(): boolean {
 /** A loaded scenario: either a parsed YAML or JSON file, or a scenario program. */
 export type LoadedScenario =
   | ({ readonly kind: "file" } & ReadScenario)
-  | { readonly kind: "code"; readonly scenario: CodeScenario };
+  | {
+    readonly kind: "code";
+    readonly scenario: CodeScenario;
+    /** The values of the option `set`, which `scenario.run()` uses as its default `params`. */
+    readonly params?: Readonly<Record<string, unknown>>;
+  };
 
 /**
  * Loads a scenario from a YAML, JSON, TypeScript or JavaScript file.
  *
  * @throws ScenarioError if a YAML or JSON file is invalid.
  * @throws NoScenarioError if a program cannot be imported or does not export a scenario.
+ * @throws InvalidOptionError if `set` has an invalid value, or for a program, a key outside `params`.
  */
 export async function loadScenario(
   path: string,
@@ -51,11 +58,8 @@ export async function loadScenario(
         "Node 22.18 or later, or write the scenario in JavaScript.",
     );
   }
-  if (Object.keys(options.set ?? {}).length > 0) {
-    throw new NoScenarioError(
-      `${name} is a program, but --set and --matrix work only with YAML and JSON scenarios`,
-    );
-  }
+  const { set = {} } = options;
+  const params = Object.keys(set).length > 0 ? await readParams(set, name) : undefined;
   let module: ModuleExports;
   try {
     module = await importModule(pathToFileURL(resolve(path)).href);
@@ -78,7 +82,11 @@ export async function loadScenario(
   // If the module was compiled to CommonJS, its default export is the whole `exports` object.
   const inner = (whole as { readonly default?: unknown } | null | undefined)?.default;
   const scenario = [whole, inner].find(isScenario);
-  if (scenario !== undefined) return { kind: "code", scenario };
+  if (scenario !== undefined) {
+    if (params === undefined) return { kind: "code", scenario };
+    const run: CodeScenario["run"] = (runOptions) => scenario.run({ params, ...runOptions });
+    return { kind: "code", scenario: { ...scenario, run }, params };
+  }
   if ("root" in module) {
     throw new NoScenarioError(`${name} exports a system, not a scenario`, {
       hint: "Run a YAML scenario that names this file in its system key.",

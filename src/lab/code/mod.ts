@@ -7,6 +7,7 @@ export {
   type CodeRun,
   type CodeScenario,
   isScenario,
+  type ProgramOptions,
   scenario,
   type ScenarioBody,
   type ScenarioOptions,

@@ -13,6 +13,7 @@ import { readDuration } from "../scenario/quantities.ts";
 import type { Schedule } from "../scenario/schedule.ts";
 import { DEFAULT_CHECKS } from "../scenario/to_schedule.ts";
 import { Controls } from "./controls.ts";
+import { ProgramParams } from "./params.ts";
 import { type Duration, NeverHappenedError } from "./waits.ts";
 
 /** The body of a scenario program: an async function that controls the cluster through `c`. */
@@ -38,7 +39,13 @@ export interface CodeScenario {
    * Runs the scenario once, and records the injected faults in `result.fired`. To get a schedule
    * that replays those faults, call `concretise(schedule, result.fired)`.
    */
-  run(options: RunOptions): Promise<CodeRun>;
+  run(options: ProgramOptions): Promise<CodeRun>;
+}
+
+/** Options for one run of a scenario program. */
+export interface ProgramOptions extends RunOptions {
+  /** JSON values that the program reads as `c.params`. Default: an empty object. */
+  readonly params?: Readonly<Record<string, unknown>>;
 }
 
 /** The outcome of one run of a scenario program. */
@@ -88,12 +95,13 @@ async function runBody(
   name: string,
   body: ScenarioBody,
   { teaches, quiet = DEFAULT_RECOVERY_MS }: ScenarioOptions,
-  options: RunOptions,
+  { params = {}, ...options }: ProgramOptions,
 ): Promise<CodeRun> {
   checkRunOptions(options);
   const began = performance.now();
   const recovery = readDuration(quiet, "quiet");
-  await using controls = new Controls(options);
+  const programParams = new ProgramParams(params);
+  await using controls = new Controls(options, programParams.values);
   const { verdict: story, message, error } = await runProgram(controls, body);
   const { experiment, plan } = controls;
   if (experiment === undefined) {
@@ -111,6 +119,7 @@ async function runBody(
     v: 1,
     name,
     ...(teaches !== undefined && { teaches }),
+    ...(Object.keys(params).length > 0 && { programParams: params }),
     cluster: plan,
     faults: [], // The result records them.
     work: controls.work,
@@ -120,6 +129,10 @@ async function runBody(
   };
   const { subject } = experiment;
   const findings = await subject.time.wait("recovery", subject.finish(schedule));
+  // A program that stopped early may not have reached the line that reads a parameter.
+  if (story === "pass") {
+    for (const note of programParams.listNotes()) experiment.notes.addAboutRun(note);
+  }
   const made: CheckResult[] = [
     ...(story === "pass" ? [] : [{ check: "scenario", verdict: story, message }]),
     ...controls.checks,
@@ -169,7 +182,9 @@ async function runProgram(controls: Controls, body: ScenarioBody): Promise<Progr
  * the user's program that threw it.
  */
 function describeProgramError(error: unknown): string {
-  const { message, stack = "" } = toError(error);
+  const { message: text, stack = "" } = toError(error);
+  const [, property] = /^(c\.(?:now|params|peers|cluster)) is not a function$/.exec(text) ?? [];
+  const message = property === undefined ? text : `${text}. Write ${property} without parentheses`;
   const root = import.meta.url.replace(/src\/lab\/code\/[^/]+$/, "");
   const userFrames = stack.split("\n").filter((frame) =>
     ![`${root}src/`, `${root}lib/`, "(node:", "at node:"].some((own) => frame.includes(own))

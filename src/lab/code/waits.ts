@@ -9,6 +9,7 @@ import { matchesEventKind } from "../run/triggers.ts";
 import type { ClusterSubject } from "../run/cluster/cluster_subject.ts";
 import type { Experiment } from "../run/experiment.ts";
 import { failoversOf } from "../run/cluster/failovers.ts";
+import { nextOnGrid } from "../run/randomness.ts";
 import { readDuration } from "../scenario/quantities.ts";
 import type { ReceivedData } from "../../actors/event_types.ts";
 
@@ -92,6 +93,23 @@ export class Waits {
       this.#signal?.throwIfAborted();
       throw new NeverHappenedError("agreement on one tracker", timeout, { cause: error });
     }
+  }
+
+  /** @throws NeverHappenedError if a workload action has not finished in time */
+  async done(options: Within = {}): Promise<void> {
+    const experiment = this.#experiment;
+    const { workload } = experiment.subject;
+    const ms = readTimeout(options);
+    // An action of `c.do()` starts at the next grid time, so wait for the one after it.
+    await experiment.until(nextOnGrid(nextOnGrid(experiment.now())));
+    if (workload.isDone) return;
+    await waitForEvent<void>({
+      subscribe: (listener) => workload.onActionDone(listener),
+      matches: () => workload.isDone,
+      startTimer: (fn) => experiment.at(experiment.now() + ms, fn),
+      createTimeoutError: () => new NeverHappenedError("the actions of c.do() to finish", ms),
+      signals: [this.#signal],
+    });
   }
 
   /**

@@ -34,6 +34,7 @@ export function describeSetup(schedule: Schedule, matrix?: Matrix): (readonly [s
   const setup = [
     ["Varied", varied.join("\n")],
     [system ? "System" : "Policy", system || policy ? module : ""],
+    ["Parameters", system || policy ? "" : module],
     [
       "Cluster",
       system || cluster === VARIED ? "" : [size, describeValue(options)].filter(Boolean).join(", "),
@@ -46,7 +47,9 @@ export function describeSetup(schedule: Schedule, matrix?: Matrix): (readonly [s
 
 /** Moves random limits back to `cluster`, where the user wrote them and a matrix addresses them. */
 function toWrittenFile(schedule: Schedule, matrix?: Matrix): Values {
-  const file = JSON.parse(JSON.stringify(toFile(schedule)));
+  const { programParams } = schedule;
+  const written = { ...toFile(schedule), ...(programParams && { params: programParams }) };
+  const file = JSON.parse(JSON.stringify(written));
   if (hasImplicitAction(schedule, matrix)) {
     const { up, down } = file.work.shift();
     file.cluster.limits = { ...file.cluster.limits, ...(up && { up }), ...(down && { down }) };

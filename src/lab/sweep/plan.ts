@@ -196,16 +196,20 @@ async function parseSource(
     return await parseScenario(text, { set, name, folder: dirname(path) });
   }
   const loaded = await loadScenario(path, { set, name });
-  return loaded.kind === "code" ? describeProgram(loaded.scenario) : loaded;
+  return loaded.kind === "code" ? describeProgram(loaded.scenario, loaded.params) : loaded;
 }
 
 /** The schedule is empty, because the faults are not known before the scenario runs. */
-function describeProgram(program: CodeScenario): ParsedSource {
+function describeProgram(
+  program: CodeScenario,
+  programParams: Schedule["programParams"],
+): ParsedSource {
   const { name, teaches } = program;
   const schedule: Schedule = {
     v: 1,
     name,
     ...(teaches !== undefined && { teaches }),
+    ...(programParams && { programParams }),
     cluster: {},
     faults: [],
     work: [],

@@ -3,7 +3,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { isCode } from "../../../lab/code/load_scenario.ts";
-import type { RunOptions, RunResult, TraceLine } from "../../../lab/run/mod.ts";
+import type { ProgramOptions } from "../../../lab/code/mod.ts";
+import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { describeReproduction, explainDivergence } from "../../lab/reproduction.ts";
@@ -75,7 +76,10 @@ export const replay: CliCommand = {
     };
     const runOptions = { seed: before.seed, mode: before.mode, signal, onLine: printLine };
     const again = verdict?.file !== undefined && isCode(verdict.file)
-      ? await rerunCodeScenario(resolveScenarioPath(folder.path, verdict.file, io.cwd), runOptions)
+      ? await rerunCodeScenario(resolveScenarioPath(folder.path, verdict.file, io.cwd), {
+        ...runOptions,
+        params: schedule.programParams ?? {},
+      })
       : await runSchedule(same, runOptions);
     const saved = { result: before, schedule, version: await folder.version() };
     if (json) {
@@ -83,10 +87,11 @@ export const replay: CliCommand = {
       if (divergence !== undefined) io.stderr.write(`${divergence}\n`);
     } else {
       const verdicts = again.checks.map((one) => one.verdict);
-      for (const { check, verdict: checkVerdict, message, mended, details } of again.checks) {
+      for (const result of again.checks) {
+        const { check, label = check, verdict: checkVerdict, message, mended, details } = result;
         const more = mended === undefined ? "" : `; ${mended}`;
         io.stdout.write(
-          `  ${formatVerdict(checkVerdict, out, verdicts)}  ${check}: ${message}${more}\n`,
+          `  ${formatVerdict(checkVerdict, out, verdicts)}  ${label}: ${message}${more}\n`,
         );
         if (details !== undefined) io.stdout.write(`${details.replace(/^/gm, "      ")}\n`);
       }
@@ -118,7 +123,7 @@ function resolveScenarioPath(run: string, file: string, cwd: string): string {
  * Reruns a scenario that is written in code. Such a scenario chooses its faults as it runs, so its
  * schedule cannot be replayed.
  */
-async function rerunCodeScenario(path: string, options: RunOptions): Promise<RunResult> {
+async function rerunCodeScenario(path: string, options: ProgramOptions): Promise<RunResult> {
   const { loadScenario } = await import("../../../lab/code/mod.ts");
   const loaded = await loadScenario(path);
   if (loaded.kind !== "code") {

@@ -1,0 +1,68 @@
+// The values of `c.params`: reads them from `--set` and `--matrix`, and finds those never read.
+
+import { InvalidOptionError, toError } from "../../actors/mod.ts";
+import type { NoteDraft } from "../notes/run_notes.ts";
+import { isJson } from "../scenario/check_params.ts";
+import type { Values } from "../scenario/scenario_file.ts";
+
+/**
+ * Returns the parameters that overrides such as `params.peers=7` assign. Values are YAML, as for a
+ * scenario file.
+ *
+ * @param name the name of the program's file
+ * @throws InvalidOptionError if a key is outside `params`, or a value is invalid
+ */
+export async function readParams(
+  set: Readonly<Record<string, string>>,
+  name: string,
+): Promise<Values> {
+  const yaml = await import("yaml");
+  const document = new yaml.Document({ params: {} });
+  for (const [key, value] of Object.entries(set)) {
+    const path = key.split(".");
+    if (path[0] !== "params") {
+      const word = path.at(-1)!;
+      throw new InvalidOptionError(key, value, "a key in params", {
+        message: `${name} is a program, so --set and --matrix can change only its params`,
+        hint: `Write params.${word}, and read c.params.${word} in the program.`,
+      });
+    }
+    try {
+      const parsed: unknown = yaml.parse(value);
+      if (!isJson(parsed)) throw new Error("it is not JSON");
+      const node = document.createNode(parsed);
+      if (path.length === 1 && !yaml.isMap(node)) throw new Error("it is not a mapping");
+      document.setIn(path.map((part) => /^\d+$/.test(part) ? Number(part) : part), node);
+    } catch (error) {
+      const [why = ""] = toError(error).message.split("\n");
+      throw new InvalidOptionError(key, value, `a valid value for that path: ${why}`);
+    }
+  }
+  return (document.toJS() as { readonly params: Values }).params;
+}
+
+/** One run's copy of the parameters. No schema knows their names, so it records which were read. */
+export class ProgramParams {
+  readonly values: Values = {};
+  readonly #unread: Set<string>;
+
+  constructor(params: Values) {
+    this.#unread = new Set(Object.keys(params));
+    // Getters, unlike a proxy, can be cloned, such as for the `params` of a policy.
+    for (const [name, value] of Object.entries(structuredClone(params))) {
+      const get = (): unknown => {
+        this.#unread.delete(name);
+        return value;
+      };
+      Object.defineProperty(this.values, name, { get, enumerable: true });
+    }
+  }
+
+  /** Returns a note for each parameter that changed nothing, such as a misspelled one. */
+  listNotes(): NoteDraft[] {
+    return [...this.#unread].map((name) => ({
+      kind: `unread-param ${name}`,
+      text: `the program never read c.params.${name}, so that value had no effect. Check its name.`,
+    }));
+  }
+}

@@ -1,0 +1,105 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Controls, type RunResult, scenario } from "../../../src/lab.ts";
+import { readParams } from "../../../src/lab/code/params.ts";
+import { findMetric } from "../../../src/lab/statistics/mod.ts";
+import { warningsIn } from "../../support/spelling.ts";
+
+async function run(body: (c: Controls) => unknown, options = {}): Promise<RunResult> {
+  const program = scenario("program", async (c) => {
+    await c.start({
+      peers: 2,
+      tracker: 1,
+      timers: { heartbeat: "500ms", timeout: "2s..3s" },
+      files: { "per-peer": 1, size: "1KiB" },
+    });
+    await body(c);
+  });
+  return (await program.run({ seed: 1, mode: "sim", ...options })).result;
+}
+
+test("a program's own searches count once each, like those of its actions", async () => {
+  const result = await run(async (c) => {
+    c.do("search", 1);
+    const search = () => c.cluster.peer("peer-2").search("peer-1-1.bin");
+    assert.ok((await search()).some(({ name }) => name === "peer-1-1.bin"));
+    await c.crash(2, { hold: true });
+    await assert.rejects(search());
+  });
+  assert.equal(result.verdict, "pass", JSON.stringify(result.checks));
+  assert.equal(result.stats.samples!["search.time"].values.length, 2);
+  assert.deepEqual(findMetric("searches:failed(2)").samples(result).values, [1]);
+});
+
+test("await c.do() returns at once, with a warning that names c.until.done()", async () => {
+  assert.deepEqual(await warningsIn(() => run((c) => void c.do("search"))), []);
+  let waited;
+  const warnings = await warningsIn(() =>
+    run(async (c) => {
+      await c.do("search");
+      waited = c.now;
+    })
+  );
+  assert.equal(waited, 0);
+  assert.match(warnings.join(), /^await c\.do\(\) does not wait.*c\.until\.done\(\)/);
+});
+
+test("c.until.done() waits for every action, including later arrivals", async () => {
+  const result = await run(async (c) => {
+    await c.until.done();
+    c.do("download", "all", { arrivals: { interval: "1s" } });
+    await c.until.done();
+    assert.ok(c.now > 1_000 && c.now < 1_200, `${c.now} ms`);
+    for (const id of ["peer-1", "peer-2"]) {
+      assert.equal((await c.cluster.peer(id).files()).length, 2);
+    }
+  });
+  assert.equal(result.verdict, "pass", result.checks[0].message);
+});
+
+test("c.until.done() makes the run inconclusive if an action does not finish in time", async () => {
+  const result = await run(async (c) => {
+    await c.pause(1);
+    c.do("search", 2);
+    await c.until.done({ within: "100ms" });
+  });
+  assert.equal(result.verdict, "inconclusive");
+  assert.match(result.checks[0].message, /100 ms waiting for the actions of c\.do\(\)/);
+});
+
+test("c.sleep() with a range takes a time that the seed selects", async () => {
+  const times: number[] = [];
+  const sleep = (c: Controls) => c.sleep("100ms..200ms").then(() => times.push(c.now));
+  for (const seed of [1, 1, 2]) await run(sleep, { seed });
+  assert.ok(times.every((time) => time > 100 && time < 200), times.join());
+  assert.deepEqual(times.map((time) => time === times[0]), [true, true, false]);
+});
+
+test("a call of c.now() fails with a hint", async () => {
+  const { checks } = await run((c) => c.now());
+  assert.match(checks[0].message, /^c\.now is not a function\. Write c\.now without parentheses/);
+});
+
+test("c.expect() shows its limit and its value in the limit's unit", async () => {
+  const { checks: [{ check, label, message }] } = await run((c) => c.expect(0.5, "x").below("80%"));
+  assert.deepEqual([check, label, message], ["x < 0.8", "x < 80%", "x is 50%"]);
+});
+
+test("each run gets a copy of params, and a note for each name that it never read", async () => {
+  const params = { sizes: [1], sizse: 2 };
+  const result = await run((c) => (c.params["sizes"] as number[]).push(2), { params });
+  assert.equal(result.verdict, "pass");
+  assert.deepEqual(params.sizes, [1]);
+  assert.deepEqual(result.notes!.map(({ message }) => /c\.params\.\w+/.exec(message)![0]), [
+    "c.params.sizse",
+  ]);
+});
+
+test("readParams() parses YAML, and applies the overrides in order", async () => {
+  const set = { "params": "{ a: { b: 1 }, l: [1] }", "params.a.c": "2s", "params.l.0": "true" };
+  assert.deepEqual(await readParams(set, "x.js"), { a: { b: 1, c: "2s" }, l: [true] });
+  for (const invalid of [{ params: "1" }, { "params.a": ".inf" }, { "params.a": "[" }]) {
+    await assert.rejects(readParams(invalid, "x.js"), /a valid value for that path/);
+  }
+  await assert.rejects(readParams({ "cluster.peers": "7" }, "x.js"), /only its params/);
+});
