@@ -17,7 +17,7 @@ export function runProgram(
     const child = execFile(
       process.execPath,
       [...runtime, ...flags, fileURLToPath(fixture(name)), ...args],
-      { timeout: 45_000, killSignal: "SIGKILL" },
+      { timeout: 45_000, killSignal: "SIGKILL", maxBuffer: Infinity },
       (error, out, err) =>
         resolve({ code: error?.signal ?? child.exitCode, output: `${out}${err}` }),
     );

@@ -1,7 +1,8 @@
-// The last requests that a worker thread handles before the main thread terminates it.
+// The last requests that a worker thread handles before it exits or is terminated.
 
 import { parentPort } from "node:worker_threads";
 import type { ThreadHost } from "./host.ts";
+import { exitAfterLastWork } from "./last_work.ts";
 
 /** Makes a thread send its buffered events. The thread confirms with the same message. */
 export const FLUSH = "troupe.flush";
@@ -16,8 +17,18 @@ export const FLUSH = "troupe.flush";
  */
 export const SLEEP = "retire";
 
-/** Handles {@linkcode FLUSH} and {@linkcode SLEEP} from the main thread. */
-export function handleLastRequests(host: ThreadHost): void {
+/**
+ * Makes a thread without actors finish its last work and exit by itself. If the thread leaves
+ * nothing open, it confirms with the same message, so that a successor need not await its teardown.
+ */
+export const EXIT = "troupe.exit";
+
+/**
+ * Handles {@linkcode FLUSH}, {@linkcode SLEEP} and {@linkcode EXIT} from the main thread.
+ *
+ * @param onExitRequested called when {@linkcode EXIT} arrives
+ */
+export function handleLastRequests(host: ThreadHost, onExitRequested: () => void): void {
   const owner = parentPort;
   if (owner === null) return;
   owner.on("message", (message) => {
@@ -28,6 +39,10 @@ export function handleLastRequests(host: ThreadHost): void {
       host.abandon();
       // Wait two event loop iterations, because ports close only at the end of an iteration.
       setImmediate(() => setImmediate(sleep));
+    } else if (message === EXIT) {
+      onExitRequested();
+      host.allowExit();
+      exitAfterLastWork(() => owner.postMessage(EXIT));
     }
   });
   owner.unref();

@@ -8,6 +8,7 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
 import { replaceFileSync } from "./disk/replace_file_sync.ts";
+import type { PrintedBytes } from "./thread_output.ts";
 
 export interface ThreadScript {
   readonly file: string;
@@ -22,6 +23,7 @@ export interface ThreadStart {
   /** The URL of the actor module to preload. */
   readonly module?: string;
   readonly script?: ThreadScript;
+  readonly printed?: PrintedBytes;
 }
 
 /** The in-memory code cache of one script. */

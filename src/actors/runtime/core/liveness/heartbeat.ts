@@ -14,6 +14,7 @@ const TID = 5;
 const IDLE_DELAY = 6;
 const UNSENT_EVENTS = 7;
 const HAS_CLEANUP = 8;
+const VACATED = 9;
 // An even number, so that the float fields are aligned.
 const INT_COUNT = 10;
 // The indexes of the 64-bit float fields, which follow the integer fields.
@@ -148,6 +149,11 @@ export class HeartbeatWriter {
     this.#words[HAS_CLEANUP] = 1;
   }
 
+  /** Records whether the thread has had actors, and all of them have exited. */
+  setVacated(isVacated: boolean): void {
+    Atomics.store(this.#words, VACATED, isVacated ? 1 : 0);
+  }
+
   recordFinish(): void {
     this.#words[METHOD] = 0;
   }
@@ -195,6 +201,10 @@ export class HeartbeatReader implements Heartbeat {
 
   get hasCleanup(): boolean {
     return Atomics.load(this.#words, HAS_CLEANUP) !== 0;
+  }
+
+  get isVacated(): boolean {
+    return Atomics.load(this.#words, VACATED) !== 0;
   }
 
   get beats(): number {

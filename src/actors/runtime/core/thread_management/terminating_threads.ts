@@ -62,6 +62,10 @@ export class TerminatingThreads {
     });
   }
 
+  get threads(): readonly OwnedThread[] {
+    return [...this.#dead].map(({ thread }) => thread);
+  }
+
   get zombies(): readonly { readonly thread: OwnedThread; readonly endedAt: number }[] {
     return [...this.#dead].filter(({ zombie }) => zombie);
   }
@@ -74,8 +78,8 @@ export class TerminatingThreads {
   }
 
   /** Used at shutdown, when the teardown of these threads can no longer slow down others. */
-  terminateAllNow(): void {
-    for (const { thread } of this.#dead) thread.terminate();
+  terminateRetiredNow(): void {
+    for (const { thread } of this.#dead) if (!thread.isDismissed) thread.terminate();
   }
 
   /** Resolves when every tracked thread has either stopped or become a zombie. */
