@@ -1,4 +1,4 @@
-// Selects the part of a run that fits in a sequence diagram.
+// Selects the part of a run that fits in a sequence diagram, and spaces its rows.
 
 import { arrangeRows, listActors, type Step } from "./diagram_steps.ts";
 
@@ -10,6 +10,9 @@ interface Limits {
 }
 
 const LIMITS: Limits = { lanes: 40, rows: 100, steps: 500 };
+
+/** A gap between two rows is shown as a pause if it exceeds this fraction of the diagram's time. */
+const MIN_PAUSE_FRACTION = 0.3;
 
 export interface Excerpt {
   readonly actors: readonly string[];
@@ -43,4 +46,31 @@ export function selectExcerpt(
   }
   const radius = count < drawable.length ? distanceOf(drawable[count]!) : undefined;
   return { actors: [...actors], rows, omittedActors: ranked.length - actors.size, radius };
+}
+
+interface SpacedRow {
+  readonly steps: readonly Step[];
+  /** For an empty row, the long time that passes in it, in milliseconds. */
+  readonly pause?: number;
+}
+
+/**
+ * Inserts empty rows. A long pause gets three, because time is not to scale. Adjacent sends and
+ * arrivals get one, which makes their arrows steeper and so separates them.
+ *
+ * @param end the time at which the diagram ends. Default: the time of the last row.
+ */
+export function spaceRows(rows: Excerpt["rows"], end?: number): SpacedRow[] {
+  const times = rows.map(([first]) => first!.t);
+  const last = end ?? times.at(-1)!;
+  const empty: SpacedRow = { steps: [] };
+  return rows.flatMap((steps, i) => {
+    const next = rows[i + 1]?.[0];
+    if (next?.kind === "arrival") {
+      return steps[0]!.kind === "send" ? [{ steps }, empty] : [{ steps }];
+    }
+    const pause = (next?.t ?? last) - times[i]!;
+    const isLong = pause > MIN_PAUSE_FRACTION * (last - times[0]!);
+    return isLong ? [{ steps }, empty, { ...empty, pause }, empty] : [{ steps }];
+  });
 }

@@ -2,7 +2,7 @@
 
 import { ROOT_NAME } from "../../actors/runtime/core/system_api.ts";
 import { TEST } from "../../actors/simulation/trace/trace_recorder.ts";
-import { printable } from "../../actors/util/text.ts";
+import { compareNatural, printable } from "../../actors/util/text.ts";
 import type { LabEventMap } from "../../p2p/cluster/events/fault_events.ts";
 import { crashedBy } from "../../p2p/cluster/faults/reachability.ts";
 import type { FiredFault, TraceLine } from "../results/run_result.ts";
@@ -173,7 +173,7 @@ export function listActors({ actors, message }: Step): readonly string[] {
 /** Describes the steps of a row in one line, such as `a, b emit ready` or `a → b, c: ping()`. */
 export function describeRow(steps: readonly Step[]): string {
   const { verb, message } = steps[0]!;
-  const details = [...new Set(steps.map(({ detail }) => detail))].join(", ");
+  const details = [...new Set(steps.map(({ detail }) => detail))].sort(compareNatural).join(", ");
   const actors = [...new Set(steps.flatMap(({ actors }) => actors))];
   if (message !== undefined) {
     const receivers = [...new Set(steps.map(({ message }) => message!.to))];
@@ -186,5 +186,7 @@ export function describeRow(steps: readonly Step[]): string {
 }
 
 function formatNames(names: readonly string[]): string {
-  return names.length <= 3 ? printable(names.join(", ")) : `${names.length} actors`;
+  return names.length <= 3
+    ? printable(names.toSorted(compareNatural).join(", "))
+    : `${names.length} actors`;
 }

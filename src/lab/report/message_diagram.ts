@@ -4,7 +4,7 @@ import { TEST } from "../../actors/simulation/trace/trace_recorder.ts";
 import { compareNatural, pluralize, printable } from "../../actors/util/text.ts";
 import { formatLines } from "../results/csv.ts";
 import type { FiredFault } from "../results/run_result.ts";
-import { type Excerpt, selectExcerpt } from "./diagram_excerpt.ts";
+import { type Excerpt, selectExcerpt, spaceRows } from "./diagram_excerpt.ts";
 import { describeRow, isLost, listSteps, type Step } from "./diagram_steps.ts";
 import { renderSaveButtons } from "./figure.ts";
 import { html, type Markup, section } from "./html.ts";
@@ -40,7 +40,7 @@ const LEGEND = "Time runs downward, and is not to scale. A dashed arrow is a rep
   "another fault. Point at an arrow or a row for details.";
 
 /**
- * Returns no section if the trace has no times of sending, as in a live run.
+ * Returns no section if the trace has no messages with times of sending, as in a live run.
  *
  * @param until the time at which the checks begin, in milliseconds
  */
@@ -55,6 +55,7 @@ export function renderMessageDiagram(
   const steps = listSteps(digest, result.fired, until);
   const excerpt = selectExcerpt(steps, digest.focus);
   const sends = excerpt.rows.flat().filter(({ kind }) => kind === "send");
+  if (sends.length === 0) return false;
   const csv = formatLines(
     ["from", "to", "sentMs", "arrivedMs", "message"],
     sends.map(({ actors: [from], t, detail, message }) => [
@@ -67,15 +68,21 @@ export function renderMessageDiagram(
   );
   const failures = result.checks.filter(({ verdict }) => verdict === "fail")
     .map(({ check, message }) => `The check ${check} fails: ${message}`);
+  const isWhole = excerpt.radius === undefined && digest.omittedRows === 0;
   const caption = `The run ends at ${formatTime(result.ms)}. ` +
     describeOmissions(excerpt, digest, sends.length, result.ms);
   return section(
     "messages",
     "Messages",
     html`<p class="legend">${LEGEND}</p>`,
-    html`<figure class="wide">${new Drawing(excerpt).draw(steps, result.fired, caption, failures)}${
-      renderSaveButtons("messages", csv)
-    }</figure>`,
+    html`<figure class="wide">${
+      new Drawing(excerpt, isWhole ? result.ms : undefined).draw(
+        steps,
+        result.fired,
+        caption,
+        failures,
+      )
+    }${renderSaveButtons("messages", csv)}</figure>`,
   );
 }
 
@@ -104,15 +111,16 @@ function describeOmissions(
 /** Draws an excerpt as one SVG image, with a time and a description beside each row. */
 class Drawing {
   readonly #rows: Excerpt["rows"];
+  readonly #pauses: readonly (number | undefined)[];
   readonly #actors: readonly string[];
   readonly #grid: SequenceGrid;
   readonly #rowOf: ReadonlyMap<Step | undefined, number>;
 
-  constructor({ actors, rows }: Excerpt) {
-    // An empty row makes the arrows between two adjacent rows steeper, which separates them.
-    this.#rows = rows.flatMap((steps, i) =>
-      steps[0]!.kind === "arrival" && rows[i - 1]![0]!.kind === "send" ? [[], steps] : [steps]
-    );
+  /** @param end the time at which the run ended, if the excerpt reaches it */
+  constructor({ actors, rows }: Excerpt, end: number | undefined) {
+    const spaced = spaceRows(rows, end);
+    this.#rows = spaced.map(({ steps }) => steps);
+    this.#pauses = spaced.map(({ pause }) => pause);
     this.#actors = actors.toSorted((a, b) =>
       Number(b === TEST) - Number(a === TEST) || compareNatural(a, b)
     );
@@ -136,7 +144,7 @@ class Drawing {
     const width = TIME_PX + grid.width + TEXT_PX;
     const height = bottom + (failures.length + 0.5) * ROW_HEIGHT_PX;
     const footer = failures.map((text, i) => {
-      const place = html`y="${bottom + (i + 1) * ROW_HEIGHT_PX}" font-weight="700"`;
+      const place = html`x="4" y="${bottom + (i + 1) * ROW_HEIGHT_PX}" font-weight="700"`;
       return withTooltip(
         text,
         html`<text ${place} fill="${RED}">${clip(text, width * 0.9)}</text>`,
@@ -144,8 +152,9 @@ class Drawing {
     });
     return html`
       <svg class="message-diagram" viewBox="0 0 ${width} ${height}" width="${width}"
+        height="${height}"
         fill="currentColor" font-size="12" role="img" aria-label="sequence diagram of the messages">
-        <text y="14" fill="${COLORS.arrival}">${caption}</text>
+        <text x="4" y="14" fill="${COLORS.arrival}">${caption}</text>
         <g transform="translate(${TIME_PX} ${top})">
           <g transform="translate(0 -6)">${names.svg}</g>
           <g transform="translate(0 ${grid.height + names.height - 6})">${names.svg}</g>
@@ -231,7 +240,7 @@ class Drawing {
   #drawRow(steps: readonly Step[], row: number): Markup | false {
     const grid = this.#grid;
     const [first] = steps;
-    if (first === undefined) return false;
+    if (first === undefined) return this.#drawPause(row);
     const [time, y] = [formatTime(first.t), grid.y(row)];
     const previous = this.#rows.slice(0, row).findLast(({ length }) => length > 0)?.[0];
     const isNewTime = previous === undefined || time !== formatTime(previous.t);
@@ -255,6 +264,13 @@ class Drawing {
         ${first.kind !== "arrival" && this.#drawMarks(first, lanes, row)}${description}
       </g>
     `;
+  }
+
+  #drawPause(row: number): Markup | false {
+    const [grid, ms] = [this.#grid, this.#pauses[row]];
+    const place = html`x="${grid.width + 12}" y="${grid.y(row) + 4}"`;
+    return ms !== undefined &&
+      html`<text ${place} font-style="italic">nothing happens for ${formatTime(ms)}</text>`;
   }
 
   /** Marks each lane, and labels the marks that have room on their right or left. */

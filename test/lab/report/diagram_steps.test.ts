@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { selectExcerpt } from "../../../src/lab/report/diagram_excerpt.ts";
+import { selectExcerpt, spaceRows } from "../../../src/lab/report/diagram_excerpt.ts";
 import {
   arrangeRows,
   describeRow,
@@ -120,4 +120,12 @@ test("selectExcerpt() keeps the steps and actors that are nearest to the focus",
   assert.deepEqual(select({ rows: 5 }), ["abcx", 4, 0, 20]);
   assert.deepEqual(select({ steps: 2 }), ["abcx", 3, 0, 5]);
   assert.deepEqual(select({ lanes: 2 }), ["ab", 3, 2, undefined]);
+});
+
+test("spaceRows() marks long pauses, but not the travel time of a message", () => {
+  const rows = arrangeRows(toSteps([message("a", "b", 10, 50), emit("b", 55), emit("b", 90)]));
+  const sketch = (end?: number): string =>
+    spaceRows(rows, end).map(({ steps, pause }) => steps[0]?.kind ?? pause ?? "-").join(" ");
+  assert.equal(sketch(), "send - arrival event - 35 - event");
+  assert.equal(sketch(190), "send - arrival event event - 100 -");
 });

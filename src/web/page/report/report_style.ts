@@ -83,7 +83,7 @@ tr.culprit { background: var(--tint); scroll-margin-top: 16rem; }
 #peers .line:hover { stroke-width: 3; stroke-opacity: 1; }
 .progress-area { background: var(--tint); vertical-align: middle; }
 .actor-lanes { width: 100%; min-width: 42rem; }
-.message-diagram { max-width: 100%; min-width: 42rem; }
+.message-diagram { height: auto; max-width: 100%; min-width: 42rem; }
 .message-diagram .label { stroke: var(--paper); }
 .legend span { display: inline-block; margin-right: 1rem; }
 .series-plain { --c: var(--ink); }
