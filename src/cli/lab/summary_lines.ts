@@ -110,10 +110,10 @@ function checkLines(
       verdict: verdictOfCounts(one),
       notes: [counts[i]!.padStart(room), ...listCheckMessages(one)],
     })),
-    ...thresholds.map(({ check, label = check, verdict, message }) => ({
+    ...thresholds.map(({ check, label = check, verdict, message, mended }) => ({
       check: label,
       verdict,
-      notes: [message],
+      notes: mended === undefined ? [message] : [message, mended],
     })),
   ];
   const width = Math.max(...rows.map(({ check }) => check.length));

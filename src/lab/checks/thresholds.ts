@@ -1,5 +1,6 @@
 // Checks a statistic against a threshold of `expect.stats`.
 
+import { nearest, printable } from "../../actors/util/text.ts";
 import type { CheckResult, Verdict } from "../results/run_result.ts";
 import type { PlannedCheck } from "../scenario/schedule.ts";
 import { formatInUnitOf, parseLimit } from "../scenario/thresholds.ts";
@@ -19,6 +20,7 @@ import {
   splitGroup,
   type Stat,
 } from "../statistics/mod.ts";
+import { STAT_NAME } from "../statistics/metrics.ts";
 
 type Operator = NonNullable<PlannedCheck["op"]>;
 type CheckedRun = MeasuredRun & { readonly checks?: readonly CheckResult[] };
@@ -50,7 +52,11 @@ function compareWithLimit(
   { stat: name = "", op = "<", limit = 0, written = "" }: PlannedCheck,
 ): Omit<CheckResult, "check"> {
   const recorded = listRecorded(runs);
-  const stat = lookUpStat(name, recorded);
+  const uncalled = findUncalledMethod(name, runs);
+  const stat = lookUpStat(
+    name,
+    uncalled === undefined ? recorded : new Map([[`messages.${uncalled}`, "count"]]),
+  );
   if (stat === undefined) {
     const message = runs.some(stoppedEarly)
       ? `${name}: no samples, and the run stopped early`
@@ -77,7 +83,24 @@ function compareWithLimit(
     measured: low,
     limit,
     ...(verdict === "fail" && { culprit: name }),
+    ...(uncalled !== undefined && { mended: describeUncalledMethod(uncalled, runs) }),
   };
+}
+
+/** Returns the method that the statistic `name` counts, if no run of a user's system called it. */
+function findUncalledMethod(name: string, runs: readonly CheckedRun[]): string | undefined {
+  const [, method] = /^messages\.([^.]+)$/.exec(STAT_NAME.exec(name)?.[1] ?? name) ?? [];
+  if (method === undefined || runs.length === 0 || runs.some(stoppedEarly)) return undefined;
+  const isUncalled = ({ stats }: CheckedRun): boolean =>
+    stats.system !== undefined && !Object.hasOwn(stats.messages, method);
+  return runs.every(isUncalled) ? method : undefined;
+}
+
+/** A run does not list the methods of its actors, so any such name may be misspelled. */
+function describeUncalledMethod(method: string, runs: readonly CheckedRun[]): string {
+  const near = nearest(method, new Set(runs.flatMap(({ stats }) => Object.keys(stats.messages))));
+  const advice = near === undefined ? "Check the spelling." : `Did you mean "${near}"?`;
+  return printable(`nothing called the method "${method}". ${advice}`);
 }
 
 /** Returns the run that lies farthest beyond a threshold, or undefined if no single run misses it. */

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { moduleUrl } from "../../../src/actor.ts";
+import { parseScenario, runSchedule } from "../../../src/lab.ts";
+import { evaluateStatistic } from "../../../src/lab/checks/thresholds.ts";
+
+const SYSTEM = JSON.stringify(fileURLToPath(moduleUrl("./ticker.ts", import.meta.url)));
+
+async function run(count: number) {
+  const text = `scenario: s\nsystem: ${SYSTEM}\nparams: { count: ${count} }\nuntil: 100ms`;
+  const { schedule } = await parseScenario(text, { folder: "." });
+  return await runSchedule(schedule, { seed: 1, mode: "sim" });
+}
+
+test("a threshold on a method that nothing called sees 0, and gets a note", async () => {
+  const [idle, busy] = [await run(0), await run(1)];
+  const note = (method: string, advice: string) =>
+    `nothing called the method "${method}". ${advice}`;
+  const cases = [
+    [[idle], "messages.take.max", 0, "pass", note("take", "Check the spelling.")],
+    [[idle, idle], "messages.take", 1, "fail", note("take", "Check the spelling.")],
+    [[busy], "messages.tkae.sum", 0, "pass", note("tkae", 'Did you mean "take"?')],
+    [[idle, busy], "messages.take.sum", 1, "pass", undefined],
+    [[busy], "messages.take.mxa", 0, "inconclusive", undefined],
+    [[busy], "take.max", 0, "inconclusive", undefined],
+  ] as const;
+  for (const [runs, stat, limit, ...expected] of cases) {
+    const { verdict, mended } = evaluateStatistic(runs, { check: "stat", stat, op: "==", limit });
+    assert.deepEqual([verdict, mended], expected, stat);
+  }
+});
