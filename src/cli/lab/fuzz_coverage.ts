@@ -8,6 +8,9 @@ import type { SystemFuzzKind } from "../../lab/scenario/schedule.ts";
 /** In fewer runs, a kind of fault can be absent by chance. */
 const MIN_CONCLUSIVE_RUNS = 100;
 
+/** The kinds of fault that a scenario writes as `link`. */
+const LINK_KINDS: readonly SystemFuzzKind[] = ["delay", "loss", "duplicate", "reorder"];
+
 /** Counts the fuzz runs that injected no fault or had an inconclusive check. */
 export class FuzzCoverage {
   #runs = 0;
@@ -24,7 +27,7 @@ export class FuzzCoverage {
   readonly #verbs: ReadonlySet<string>;
 
   constructor(kinds: readonly SystemFuzzKind[] = ["crash", "pause", "partition", "link"]) {
-    this.#verbs = new Set(kinds.map((kind) => kind === "delay" || kind === "loss" ? "link" : kind));
+    this.#verbs = new Set(kinds.map((kind) => LINK_KINDS.includes(kind) ? "link" : kind));
   }
 
   add({ seed, fired, checks, stats }: RunResult): void {

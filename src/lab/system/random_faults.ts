@@ -79,7 +79,7 @@ function watchEvents(
   return triggers;
 }
 
-/** Converts a planned fault. A planned pause becomes one of the thread faults among `kinds`. */
+/** Converts a planned fault. It becomes one of the `kinds` for which it was planned. */
 function toScenarioFault(
   { do: kind, who, peer, for: ms }: ScheduledFault,
   kinds: readonly SystemFuzzKind[],
@@ -94,8 +94,12 @@ function toScenarioFault(
     disk: { verb: "disk", with: { [pick(["failing", "full", "stalled"])]: true } },
     delay: { verb: "link", with: { to, held: true } },
     loss: { verb: "link", with: { to, loss: 1 } },
+    duplicate: { verb: "link", with: { to, duplication: 1 } },
+    // A reordered message takes the delay twice, so that later messages can overtake it.
+    reorder: { verb: "link", with: { to, reordering: 0.5, delay: 2 ** random.below(8) } },
     partition: { verb: "partition", with: { groups: [[who], to] } },
   } as const;
-  const threadKinds = (["pause", "slow", "disk"] as const).filter((one) => kinds.includes(one));
-  return { ...actions[kind === "pause" ? pick(threadKinds) : kind], ...(ms && { for: ms }) };
+  const candidates = kinds.filter((one) => SYSTEM_FUZZ_KINDS[one].some((each) => each === kind));
+  const chosen = pick(candidates.sort());
+  return { ...actions[chosen === "link" ? kind : chosen], ...(ms && { for: ms }) };
 }
