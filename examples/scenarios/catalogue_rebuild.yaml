@@ -4,7 +4,7 @@ cluster:
   peers: 5
   files: { per-peer: 2000, size: 16B..64B }
 faults:
-  - { at: 3s, do: crash, who: tracker }
+  - { at: 3s..3.2s, do: crash, who: tracker }
 expect:
   always: [one-winner-per-epoch, answered]
   eventually: { agreed: 2s, catalogue-truth: 20s }

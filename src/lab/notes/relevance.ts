@@ -6,7 +6,7 @@ import { IDLE_SLOWDOWN } from "./outcome_notes.ts";
 import { DOWN_SEARCHERS, omitsDownSearchers } from "./search_notes.ts";
 
 /** Returns the statistics of `measure` and of the thresholds. */
-export function listSelectedStats({ measure = [], checks }: Schedule): string[] {
+export function listSelectedStats({ measure = [], checks = [] }: Partial<Schedule>): string[] {
   return [...measure, ...checks.flatMap(({ stat }) => stat ?? [])];
 }
 

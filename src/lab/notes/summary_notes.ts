@@ -2,28 +2,27 @@
 // suggests. Each run finds its own notes (`run_notes.ts`), and the others need all results.
 
 import type { RunResult } from "../results/run_result.ts";
-import type { ClusterPlan } from "../scenario/schedule.ts";
+import type { Schedule } from "../scenario/schedule.ts";
 import { collectBurstNotes } from "./burst_notes.ts";
 import { collectLiveNotes } from "./live_notes.ts";
 import { collectPhaseNotes } from "./phase_notes.ts";
-import { isRelevant } from "./relevance.ts";
+import { isRelevant, listSelectedStats } from "./relevance.ts";
 import { inRuns } from "./run_notes.ts";
 import { collectSystemNotes } from "./system_notes.ts";
 import { collectTotalNotes } from "./total_notes.ts";
 
-/** @param selected the statistics that the user selected */
 export function collectNotes(
   results: readonly RunResult[],
-  cluster: ClusterPlan | undefined,
-  selected: readonly string[] = [],
+  schedule: Partial<Schedule>,
 ): string[] {
+  const { cluster } = schedule;
   return [
     // In simulation, lag comes from the scenario's own faults.
     ...results[0]?.mode === "live" ? collectLiveNotes(results, cluster) : [],
     ...collectTotalNotes(results),
-    ...mergeRunNotes(results, selected),
+    ...mergeRunNotes(results, listSelectedStats(schedule)),
     ...collectBurstNotes(results, cluster),
-    ...collectPhaseNotes(results, cluster),
+    ...collectPhaseNotes(results, schedule),
     ...collectSystemNotes(results),
   ];
 }

@@ -1,6 +1,5 @@
 // Provides the notes of a saved run, so that its report and its matrix show those of its summary.
 
-import { listSelectedStats } from "../notes/relevance.ts";
 import { collectNotes } from "../notes/summary_notes.ts";
 import type { RunResult } from "../results/run_result.ts";
 import type { RunFolder } from "./read.ts";
@@ -11,7 +10,5 @@ export async function loadNotes(
   results: readonly RunResult[],
 ): Promise<readonly string[]> {
   const summary = await folder.summary();
-  if (summary?.notes !== undefined) return summary.notes;
-  const schedule = await folder.schedule();
-  return collectNotes(results, schedule.cluster, listSelectedStats(schedule));
+  return summary?.notes ?? collectNotes(results, await folder.schedule());
 }

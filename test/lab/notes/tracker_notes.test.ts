@@ -71,16 +71,20 @@ test("findMissingQuorum() follows exits, lost votes and changes of the voters", 
 });
 
 test("a note reports failovers that all began at one point of the heartbeat interval", () => {
-  const countNotes = (runs: number, detect: (i: number) => number): number =>
-    collectPhaseNotes(Array.from({ length: runs }, (_, i) => {
-      const base = timedResult(i, []);
-      return {
-        ...base,
-        stats: { ...base.stats, failovers: [failover(160, { detect: detect(i) })] },
-      };
-    })).length;
+  const countNotes = (runs: number, detect: (i: number) => number, schedule = {}): number =>
+    collectPhaseNotes(
+      Array.from({ length: runs }, (_, i) => {
+        const base = timedResult(i, []);
+        return {
+          ...base,
+          stats: { ...base.stats, failovers: [failover(160, { detect: detect(i) })] },
+        };
+      }),
+      schedule,
+    ).length;
   assert.equal(countNotes(10, (i) => 140 + i), 1);
   assert.equal(countNotes(10, (i) => 140 - 2 * i), 0);
   assert.equal(countNotes(9, () => 140), 0);
   assert.equal(countNotes(10, () => 1), 0);
+  assert.equal(countNotes(10, () => 140, { notes: [{ when: { at: 0 }, say: "Watch." }] }), 0);
 });
