@@ -56,11 +56,15 @@ interface SpacedRow {
 
 /**
  * Inserts empty rows. A long pause gets three, because time is not to scale. Adjacent sends and
- * arrivals get one, which makes their arrows steeper and so separates them.
+ * arrivals get one, which makes their arrows steeper and so separates them. If actors are omitted,
+ * no pause is marked, because those actors may be busy.
  *
  * @param end the time at which the diagram ends. Default: the time of the last row.
  */
-export function spaceRows(rows: Excerpt["rows"], end?: number): SpacedRow[] {
+export function spaceRows(
+  { rows, omittedActors }: Pick<Excerpt, "rows" | "omittedActors">,
+  end?: number,
+): SpacedRow[] {
   const times = rows.map(([first]) => first!.t);
   const last = end ?? times.at(-1)!;
   const empty: SpacedRow = { steps: [] };
@@ -70,7 +74,7 @@ export function spaceRows(rows: Excerpt["rows"], end?: number): SpacedRow[] {
       return steps[0]!.kind === "send" ? [{ steps }, empty] : [{ steps }];
     }
     const pause = (next?.t ?? last) - times[i]!;
-    const isLong = pause > MIN_PAUSE_FRACTION * (last - times[0]!);
+    const isLong = omittedActors === 0 && pause > MIN_PAUSE_FRACTION * (last - times[0]!);
     return isLong ? [{ steps }, empty, { ...empty, pause }, empty] : [{ steps }];
   });
 }

@@ -117,8 +117,9 @@ class Drawing {
   readonly #rowOf: ReadonlyMap<Step | undefined, number>;
 
   /** @param end the time at which the run ended, if the excerpt reaches it */
-  constructor({ actors, rows }: Excerpt, end: number | undefined) {
-    const spaced = spaceRows(rows, end);
+  constructor(excerpt: Excerpt, end: number | undefined) {
+    const { actors } = excerpt;
+    const spaced = spaceRows(excerpt, end);
     this.#rows = spaced.map(({ steps }) => steps);
     this.#pauses = spaced.map(({ pause }) => pause);
     this.#actors = actors.toSorted((a, b) =>

@@ -124,8 +124,11 @@ test("selectExcerpt() keeps the steps and actors that are nearest to the focus",
 
 test("spaceRows() marks long pauses, but not the travel time of a message", () => {
   const rows = arrangeRows(toSteps([message("a", "b", 10, 50), emit("b", 55), emit("b", 90)]));
-  const sketch = (end?: number): string =>
-    spaceRows(rows, end).map(({ steps, pause }) => steps[0]?.kind ?? pause ?? "-").join(" ");
+  const sketch = (end?: number, omittedActors = 0): string =>
+    spaceRows({ rows, omittedActors }, end).map(({ steps, pause }) =>
+      steps[0]?.kind ?? pause ?? "-"
+    ).join(" ");
   assert.equal(sketch(), "send - arrival event - 35 - event");
   assert.equal(sketch(190), "send - arrival event event - 100 -");
+  assert.equal(sketch(190, 1), "send - arrival event event");
 });
