@@ -16,6 +16,8 @@ const LOAD_FACTOR = 3;
 /** With shorter lines, one read would yield far more calls than a real protocol can. */
 const REQUEST_BYTES = 100;
 const SEND_INTERVAL_MS = 5;
+/** Requests are dropped while this much is unread, because a full buffer would close the pipe. */
+const MAX_UNREAD_BYTES = 16 * 2 ** 20;
 
 /** Parts have names such as `actor`, `sqlite-1-set` and `postgres-1000-assign-thread`. */
 export const overload: Section = {
@@ -53,13 +55,15 @@ async function runLoad(options: ServiceOptions): Promise<[peak: number, samples:
     JSON.stringify(options),
   ], { stdio: ["pipe", "pipe", "inherit"] });
   const exited = once(service, "exit");
-  service.stdin.on("error", () => {});
+  let writeError: Error | undefined;
+  service.stdin.on("error", (error) => writeError ??= error);
   const lines = createInterface({ input: service.stdout })[Symbol.asyncIterator]();
   const peak = Number((await lines.next()).value);
   const startedAt = performance.now();
   let sent = 0;
   const timer = setInterval(() => {
     const due = LOAD_FACTOR * peak * (performance.now() - startedAt) / 1_000;
+    if (service.stdin.writableLength > MAX_UNREAD_BYTES) sent = Math.ceil(due);
     let text = "";
     for (; sent < due; sent++) {
       text += `${Math.floor(Math.random() * options.keys)}\n`.padStart(REQUEST_BYTES);
@@ -72,7 +76,8 @@ async function runLoad(options: ServiceOptions): Promise<[peak: number, samples:
       samples.push(JSON.parse(line));
       if (samples.at(-1)!.ms >= durationMs) return [peak, samples];
     }
-    throw new Error("The service exited under load");
+    const cause = writeError === undefined ? "" : `, after a write failed: ${writeError.message}`;
+    throw new Error(`The service exited under load${cause}`);
   } finally {
     clearInterval(timer);
     service.kill("SIGKILL");
