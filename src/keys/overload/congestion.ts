@@ -39,10 +39,13 @@ export class Congestion {
   /** Whether shedding has found evidence of overload since the last sample. */
   #isConfirmed = false;
   #hasExceededLimit = false;
+  /** The longest timeout of a call that has exceeded the strict limit since the last sample. */
+  #latestTimeout = 0;
   #confirmedAt = 0;
   #exceededLimitAt = 0;
-  /** The longest timeout of a call that has exceeded the strict limit. */
+  /** The longest timeout of a call that has recently exceeded the strict limit. */
   #timeout = 0;
+  #timeoutAt = 0;
   /** Set during a trial: the measured wait at its beginning. */
   #waitBeforeTrialMs: number | undefined;
   #minTrialMs = 0;
@@ -83,6 +86,7 @@ export class Congestion {
     this.#isConfirmed = false;
     this.#hasTimeout = false;
     this.#hasExceededLimit = false;
+    this.#updateTimeout(now);
     this.#measure(now, size, served);
     const calmMs = now - this.#confirmedAt;
     if (calmMs === 0 && this.#waitBeforeTrialMs !== undefined) {
@@ -95,6 +99,16 @@ export class Congestion {
     else this.#waitBeforeTrialMs ??= this.#measuredWaitMs;
     const isQuiet = Math.min(calmMs, now - this.#exceededLimitAt) >= RECOVERY_MS;
     return calmMs < 2 * trialMs && !isQuiet && (size > 0 || this.#msPerItem > 0);
+  }
+
+  /** A few patient calls from the worst moment must not postpone the trial for all other calls. */
+  #updateTimeout(now: number): void {
+    const isOutdated = this.#latestTimeout > 0 && now - this.#timeoutAt >= RECOVERY_MS;
+    if (isOutdated || this.#latestTimeout >= this.#timeout) {
+      this.#timeout = this.#latestTimeout;
+      this.#timeoutAt = now;
+    }
+    this.#latestTimeout = 0;
   }
 
   #measure(now: number, size: number, served: number): void {
@@ -124,7 +138,7 @@ export class Congestion {
   #shedsAtEntry(waitMs: number, timeout: number): boolean {
     if (waitMs <= WAIT_FRACTION * timeout) return false;
     this.#hasExceededLimit = true;
-    this.#timeout = Math.max(this.#timeout, timeout);
+    this.#latestTimeout = Math.max(this.#latestTimeout, timeout);
     const beforeMs = this.#waitBeforeTrialMs;
     if (beforeMs === undefined) return true;
     if (waitMs <= TRIAL_WAIT_FRACTION * timeout) return false;
