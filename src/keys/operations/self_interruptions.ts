@@ -1,33 +1,22 @@
 // Keeps a job, an alarm or a sent message from repeating a change to its own key without end.
 //
 // A change through a registry other than `ctx.registry` stops the key at once. That interrupts the
-// work that awaits the change, so the work runs again. The change cannot simply be rejected, because
-// work does finish if its next run changes nothing, or continues with another step.
+// work that awaits the change, so the work runs again. The key's actor therefore saves a new value
+// itself. Any other change may interrupt its work once, because the next run may not repeat it.
 
 import { ALARM_METHOD } from "../../actors/key_protocol/storage.ts";
 import { ASYNC_CONTEXTS } from "../../actors/runtime/core/platform.ts";
 import { RunRequest } from "../jobs/job_run.ts";
-import { encodeValue } from "../keeper/stored_keys.ts";
 import type { DurableKey } from "../state/durable_key.ts";
-import type { RepairRoute } from "../state/own_repairs.ts";
+import type { OwnRepairs, RepairRoute } from "../state/own_repairs.ts";
 import type { SavedData } from "../state/saved_data.ts";
 import { Transaction } from "../state/transaction.ts";
-
-/** A change that `storedKeys()` makes. */
-export interface Change {
-  /** The function of an `update()`, or else the name of the operation. */
-  readonly action: unknown;
-  /** Set if the operation writes the value. Computes the new value from the stored value. */
-  readonly apply?: (value: never) => unknown;
-}
 
 /** The key that a change is for. */
 interface Target {
   /** The name of the `keyed()` child. */
   readonly name: string;
   readonly key: string;
-  /** Returns the stored value as JSON. */
-  readValue(): Promise<string | undefined>;
 }
 
 /** One run of work that runs again if a stop interrupts it. */
@@ -41,85 +30,60 @@ interface Run {
 }
 
 const MAX_REMEMBERED_CHANGES = 10_000;
-/** A change that stores another value in each run, such as the time, is stopped after this many. */
-const MAX_STEPS = 10;
 
-/** For each node, how often each change has interrupted its work or is about to, oldest first. */
-const REMEMBERED_CHANGES = new WeakMap<object, Map<string, number>>();
+/** For each node, the changes that have interrupted their work or are about to, oldest first. */
+const REMEMBERED_CHANGES = new WeakMap<object, Set<string>>();
 /** The number of changes to its own key that each run has begun. */
 const CHANGE_COUNTS = new WeakMap<object, number>();
 
 /**
  * Runs `operation` through `route`. If the calling work repeats a change with which it has
  * interrupted itself, the rules of `ctx.registry` apply instead, so it is not interrupted again.
+ *
+ * @param action the name of the operation
  */
 export async function changeAsCallingWork<R>(
   target: Target,
-  change: Change,
+  action: string,
   route: RepairRoute,
   operation: (route: RepairRoute) => Promise<R>,
 ): Promise<R> {
   const { name, key } = target;
-  const run = findCallingRun();
-  if (run?.saved.cell.key?.keyed !== name || run.saved.home.key !== key) {
-    return await operation(route);
-  }
-  const { cell, node } = run.saved;
+  const run = findOwnRun(target);
+  if (run === undefined) return await operation(route);
+  const { node } = run.saved;
   const position = CHANGE_COUNTS.get(run.scope) ?? 0;
   CHANGE_COUNTS.set(run.scope, position + 1);
   // Work can make several changes, each of which interrupts one run.
-  const id = `${name}/${key} ${run.id} ${position} ${String(change.action)}`;
-  const remembered = REMEMBERED_CHANGES.get(node) ?? new Map<string, number>();
+  const id = `${name}/${key} ${run.id} ${position} ${action}`;
+  const remembered = REMEMBERED_CHANGES.get(node) ?? new Set<string>();
   REMEMBERED_CHANGES.set(node, remembered);
-  const steps = remembered.get(id) ?? 0;
-  if (steps > 0 && !await isFurtherStep(target, change, MAX_STEPS - steps)) {
-    return await (cell.key!.durability as DurableKey).ownRepairs.run(operation);
-  }
+  if (remembered.has(id)) return await getOwnRepairs(run).run(operation);
   // The next run can begin before the operation has settled.
-  remembered.set(id, steps + 1);
+  remembered.add(id);
   if (remembered.size > MAX_REMEMBERED_CHANGES) {
     remembered.delete(remembered.keys().next().value!);
   }
   try {
     return await operation(route);
   } finally {
-    if (steps === 0 && !run.isInterrupted()) remembered.delete(id);
+    if (!run.isInterrupted()) remembered.delete(id);
   }
 }
 
-/**
- * Distinguishes a further step from a repetition, which can have the same position and function if
- * the work skips its finished steps. A step changes the value, but at most `maxSteps` times.
- */
-async function isFurtherStep(
-  { readValue }: Target,
-  { apply }: Change,
-  maxSteps: number,
-): Promise<boolean> {
-  if (apply === undefined) return false;
-  let json = await readValue();
-  for (let steps = 0; json !== undefined && steps <= maxSteps; steps++) {
-    const value = JSON.parse(json);
-    const unchanged = JSON.stringify(value);
-    try {
-      json = encodeValue(await apply(value as never));
-    } catch {
-      // A step may reject its own result. An error for the stored value recurs in the operation.
-      return steps <= 1;
-    }
-    if (json === unchanged) return steps > 0;
-  }
-  return false;
+/** Returns undefined unless the caller is uninterrupted work of the target key. */
+export function findRepairsOfCaller(target: Target): OwnRepairs | undefined {
+  const run = findOwnRun(target);
+  return run === undefined || run.isInterrupted() ? undefined : getOwnRepairs(run);
 }
 
-/** Called after the value of the key with the actor name `target` has been set. */
-export function warnIfJobInterrupted(target: string): void {
+function getOwnRepairs({ saved }: Run): OwnRepairs {
+  return (saved.cell.key!.durability as DurableKey).ownRepairs;
+}
+
+function findOwnRun({ name, key }: Target): Run | undefined {
   const run = findCallingRun();
-  const job = RunRequest.findRun(run?.scope);
-  if (job === undefined || run?.saved.cell.name !== target || !run.isInterrupted()) return;
-  const problem = `has interrupted its job "${job.name}" by changing itself with storedKeys(), ` +
-    "so the job runs again. Assign state.value in ctx.transaction()";
-  run.saved.warn("own repair in a job", problem);
+  return run?.saved.cell.key?.keyed === name && run.saved.home.key === key ? run : undefined;
 }
 
 function findCallingRun(): Run | undefined {

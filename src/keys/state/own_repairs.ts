@@ -8,6 +8,7 @@ import { REPAIR_METHOD } from "../../actors/key_protocol/routing.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../../actors/options.ts";
 import type { NameRef } from "../../actors/ref.ts";
 import { makeNameRef } from "../../actors/refs/name_refs.ts";
+import { changeOwnValue, type ChangeValue, type ValueChange } from "./own_value.ts";
 import type { Transaction } from "./transaction.ts";
 import type { Transactions } from "./transactions.ts";
 
@@ -44,6 +45,11 @@ export class OwnRepairs {
   serves(name: string, key: string): boolean {
     const { cell, home } = this.#transactions.saved;
     return cell.key?.keyed === name && home.key === key && cell.state !== "dead";
+  }
+
+  /** See {@linkcode changeOwnValue}. */
+  changeValue(change: ChangeValue): Promise<ValueChange | undefined> {
+    return changeOwnValue(this.#transactions, change);
   }
 
   /** Runs `operation` on behalf of the thread, because the actor's exit cancels its own calls. */

@@ -147,7 +147,7 @@ describe("a job that updates a key through the system's registry", () => {
       assert.deepEqual([(await keys.get("a")).value, warnings], [2, []]);
       await world.registry.via(users, "a").ask.start();
       await world.advance(20_000);
-      assert.match(warnings.join(), /interrupted its job "bonus"/);
+      assert.match(warnings.join(), /user\/a changes its own value .* does not run again/);
     });
   }
 });
@@ -158,8 +158,9 @@ describe("work that awaits a change to its own key through the system's registry
     let finished = 0;
     const start = actor(async (ctx, key) => {
       const state = await ctx.state(0);
+      const atInit = state.value;
       const run = async () => {
-        await change(keys, ctx);
+        await change(keys, ctx, { state, self: world.registry.via(users, key) });
         // This rejects in a run that outlives its actor.
         await ctx.sleep(1);
         finished++;
@@ -169,7 +170,12 @@ describe("work that awaits a change to its own key through the system's registry
       ctx.onAlarm(run);
       return {
         create: () => state.value = 1,
+        add: (amount) => state.value += amount,
+        readInit: () => atInit,
         run,
+        "five sent messages"() {
+          for (let n = 0; n < 5; n++) ctx.registry.via(users, key).send.run();
+        },
         job: () => job.start(null),
         "job's done": () => jobWithDone.start(null),
         alarm: () => state.alarm = ctx.clock.wall() + 100,
@@ -183,7 +189,10 @@ describe("work that awaits a change to its own key through the system's registry
     await ask.create();
     await ask[caller]();
     await world.advance(120_000);
-    return { value: (await keys.get("a")).value, finished };
+    const { value } = await keys.get("a");
+    // A new value has restarted the actor.
+    if (value !== 1) assert.equal(await ask.readInit(), value);
+    return { value, finished };
   }
 
   const raiseTo = (keys, least) => keys.update("a", (value) => Math.max(value, least));
@@ -193,7 +202,8 @@ describe("work that awaits a change to its own key through the system's registry
       const test = costly.testIf(where !== "SQLite" || caller !== "job");
 
       test(`applies the update of its ${caller} once, on ${where}`, async () => {
-        assert.equal((await interruptItself(storage, caller, increment)).value, 2);
+        const outcome = await interruptItself(storage, caller, increment);
+        assert.deepEqual(outcome, { value: 2, finished: 1 });
       });
 
       test(`finishes its ${caller} if repeated updates change nothing, on ${where}`, async () => {
@@ -211,7 +221,7 @@ describe("work that awaits a change to its own key through the system's registry
   const STEPS = {
     "set()": (keys, step) => keys.set("a", step),
     "update()": (keys, step) => keys.update("a", () => step),
-    "a limited increment": (keys) => keys.update("a", (value) => Math.min(value + 1, 4)),
+    "an increment": increment,
   };
 
   for (const caller of ["job", "alarm"]) {
@@ -219,18 +229,80 @@ describe("work that awaits a change to its own key through the system's registry
       costly.test(`finishes its ${caller} that saves each step with ${how}`, async () => {
         const outcome = await interruptItself(storage, caller, async (keys, ctx) => {
           const { value: done } = await keys.get("a");
-          for (let step = done + 1; step <= 4; step++) {
+          for (let step = done + 1; step <= 15; step++) {
             await save(keys, step);
             await ctx.sleep(1);
           }
         });
-        assert.deepEqual(outcome, { value: 4, finished: 1 });
+        assert.deepEqual(outcome, { value: 15, finished: 1 });
       });
     }
   }
 
-  costly.test("stops a set() that stores another value in each run", async () => {
-    const change = async (keys) => await keys.set("a", (await keys.get("a")).value + 1);
-    assert.equal((await interruptItself(storage, "alarm", change)).value, 11);
+  it("calls the function of an update once, with the stored value", async () => {
+    const seen = [];
+    const results = [];
+    await interruptItself(storage, "job", async (keys) => {
+      results.push(await keys.update("a", (value) => seen.push(value) + 10));
+      results.push(await keys.set("a", 20), await keys.update("a", () => 20));
+    });
+    assert.deepEqual({ seen, results }, { seen: [1], results: [true, 11, false] });
+  });
+
+  const fail = () => Promise.reject(new Error("planted"));
+  const CASES = [
+    ["lets an update's function ask its key", "job", 6, (keys, _, { self }) => {
+      return keys.update("a", async (value) => value + 4 + await self.ask.add(0));
+    }],
+    ["keeps a write that is concurrent with an update", "job", 12, (keys, _, { self }) => {
+      return keys.update("a", async (value) => {
+        if (value === 1) await self.ask.add(10);
+        return value + 1;
+      });
+    }],
+    ["applies each of several concurrent updates", "alarm", 11, (keys) => {
+      return Promise.all(Array.from({ length: 10 }, () => increment(keys)));
+    }],
+    ["keeps an update that follows an assignment", "sent message", 12, (keys, _, { state }) => {
+      state.value += 10;
+      return increment(keys);
+    }],
+    ["keeps an update, but no failed assignment", "job", 2, (keys, ctx, { state }) => {
+      const assignAndFail = () => {
+        state.value += 10;
+        return increment(keys).then(fail);
+      };
+      return ctx.transaction(assignAndFail).catch(() => {});
+    }],
+    ["can handle an error of an update's second call", "alarm", 12, async (keys, _, { state }) => {
+      state.value += 10;
+      await assert.rejects(keys.update("a", (value) => value === 1 ? 5 : fail()), /planted/);
+      await increment(keys);
+    }],
+    ["saves an update that it does not await", "alarm", 2, (keys) => void increment(keys)],
+  ];
+  for (const [title, caller, value, change] of CASES) {
+    costly.test(title, async () => {
+      const outcome = await interruptItself(storage, caller, change);
+      assert.deepEqual(outcome, { value, finished: 1 });
+    });
+  }
+
+  costly.test("is not interrupted by the restart that follows earlier work", async () => {
+    const change = (keys, ctx) => increment(keys).then(() => ctx.sleep(10_000));
+    const outcome = await interruptItself(storage, "five sent messages", change);
+    assert.deepEqual(outcome, { value: 6, finished: 5 });
+  });
+
+  it("is interrupted once by each change that needs a repair", async () => {
+    let runs = 0;
+    const { finished } = await interruptItself(storage, "job", async (keys, ctx) => {
+      runs++;
+      for (let n = 0; n < 2; n++) {
+        await keys.discard("a").catch(({ code }) => assert.equal(code, "deadlock"));
+        await ctx.sleep(1);
+      }
+    });
+    assert.deepEqual({ runs, finished }, { runs: 3, finished: 1 });
   });
 });
