@@ -2,10 +2,13 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { actor, keyed, supervisor } from "../../src/mod.ts";
-import { simulate } from "../../src/testing.ts";
+import { actor, createPool, keyed, supervisor } from "../../src/mod.ts";
+import { constant, simulate } from "../../src/testing.ts";
+import { budget } from "../support/budget.ts";
 import { costly } from "../support/costly.ts";
-import { archive } from "./pool/support.ts";
+import fc from "../support/fast_check.ts";
+import { archive, module } from "./pool/support.ts";
+import { CONNECTIONS } from "./runtime/fixtures/archivist.ts";
 
 /** Makes `count` calls, one every `gapMs`. Returns "ok" or the error of each call. */
 async function load(world, count, gapMs, call) {
@@ -15,6 +18,19 @@ async function load(world, count, gapMs, call) {
     await world.advance(gapMs);
   }
   return await Promise.all(calls);
+}
+
+/** Makes `count` calls, at most `limit` at once. Returns the numbers of the failed calls. */
+async function runBatch(count, limit, call) {
+  const failed = [];
+  let next = 0;
+  await Promise.all(Array.from({ length: limit }, async () => {
+    while (next < count) {
+      const n = next++;
+      await call(n).catch(() => failed.push(n));
+    }
+  }));
+  return failed;
 }
 
 const countOk = (outcomes) => outcomes.filter((outcome) => outcome === "ok").length;
@@ -80,6 +96,25 @@ describe("an overloaded actor", () => {
     assert.equal(countOk(outcomes.slice(11)), 49);
   });
 
+  it("serves calls in time beside a long poll", async () => {
+    await using world = await simulate({ seed: 1 });
+    const methods = (ctx) => ({ work: () => ctx.sleep(100), poll: () => ctx.sleep(2_000) });
+    const ref = await world.spawn(actor(methods, { interleaving: ["poll"] }));
+    const outcomes = await load(world, 240, 33, (n) => {
+      if (n % 5 === 0) ref.with({ timeout: 30_000 }).ask.poll().catch(() => {});
+      return ref.with({ timeout: 1_000 }).ask.work();
+    });
+    assert.ok(countOk(outcomes) >= 75, `${countOk(outcomes)} calls succeeded`);
+  });
+
+  it("leaves time for replies that are slow to arrive", async () => {
+    await using world = await simulate({ seed: 1, latency: constant(40) });
+    const cues = new Int32Array(3).fill(1, CONNECTIONS, CONNECTIONS + 1);
+    const ref = await world.spawn(module, cues, { placement: "thread" });
+    const outcomes = await load(world, 240, 10, () => ref.with({ timeout: 500 }).ask.insist(20));
+    assert.ok(countOk(outcomes) >= 110, `${countOk(outcomes)} calls succeeded`);
+  });
+
   it("starts late calls again once its mailbox has been empty", async (t) => {
     const { world, started, ask } = await openActor(t);
     await load(world, 75, 33, () => ask.work(100));
@@ -88,6 +123,99 @@ describe("an overloaded actor", () => {
     await world.advance(800);
     await Promise.all([...calls, ask.work(100)]);
     assert.ok(started.includes("late"));
+  });
+});
+
+describe("a queue that is always busy", () => {
+  const LOADS = fc.record({
+    limit: fc.integer({ min: 1, max: 12 }),
+    // The usual duration of a call with its wait, in percent of its timeout.
+    latencyPercent: fc.integer({ min: 20, max: 95 }),
+    stallMs: fc.integer({ min: 1_000, max: 4_000 }),
+  });
+  const TARGETS = {
+    async actor(t) {
+      const { world, ask } = await openActor(t);
+      return { world, work: ask.work };
+    },
+    async pool(t) {
+      const { world, pool } = await archive(t, { size: 1, grace: 10_000 });
+      return { world, work: pool.with({ timeout: 1_000 }).ask.insist };
+    },
+    async "named pool"(t) {
+      const { world } = await archive(t, { size: 1, grace: 10_000, name: "pool" });
+      return { world, work: world.registry.via("pool").with({ timeout: 1_000 }).ask.insist };
+    },
+  };
+
+  for (const [name, open] of Object.entries(TARGETS)) {
+    it(`fails no more calls soon after a stall of its ${name}`, async (t) => {
+      const property = fc.asyncProperty(LOADS, async ({ limit, latencyPercent, stallMs }) => {
+        const { world, work } = await open(t);
+        const ms = 10 * latencyPercent / limit;
+        const sentAt = [];
+        const failed = await runBatch(20 * limit, limit, (n) => {
+          sentAt[n] = world.now;
+          return work(n === limit ? stallMs : ms);
+        });
+        const recoveredAt = sentAt[limit] + stallMs + 5_000;
+        assert.deepEqual(failed.filter((n) => sentAt[n] > recoveredAt), []);
+      });
+      const examples = [[{ limit: 8, latencyPercent: 85, stallMs: 1_200 }]];
+      await fc.assert(property, { numRuns: 1 + costly.rounds(budget(10, 500)), examples });
+    });
+  }
+
+  it("does not skip quick calls beside a slow method", async (t) => {
+    const { world, ref } = await openActor(t);
+    let isRunning = true;
+    const slow = [0, 1].map(async () => {
+      while (isRunning) await ref.with({ timeout: 60_000 }).ask.other(1_000);
+    });
+    const failed = await runBatch(150, 10, async (n) => {
+      await world.advance(37 * (n % 10));
+      await ref.ask.work(n === 10 ? 6_000 : 20);
+    });
+    isRunning = false;
+    await Promise.all(slow);
+    assert.deepEqual(failed.filter((n) => n >= 40), []);
+  });
+});
+
+describe("an overload with a quick tell before each call", () => {
+  const start = actor((ctx) => ({ insist: (ms) => ms > 0 ? ctx.sleep(ms) : undefined }));
+  const TARGETS = {
+    actor: (world) => world.spawn(start),
+    async key(world) {
+      await world.spawn(supervisor({}, [keyed({ name: "user", start })]));
+      return world.registry.via("user/a");
+    },
+    async "named pool"(world) {
+      const cues = new Int32Array(3).fill(1, CONNECTIONS, CONNECTIONS + 1);
+      await createPool(world.system, module, cues, { size: 1, name: "pool" });
+      return world.registry.via("pool");
+    },
+  };
+
+  for (const [name, open] of Object.entries(TARGETS)) {
+    it(`leaves its ${name} useful`, async () => {
+      await using world = await simulate({ seed: 1 });
+      const ref = await open(world);
+      const outcomes = await load(world, 150, 50, () => {
+        ref.tell.insist(0);
+        return ref.with({ timeout: 1_000 }).ask.insist(100);
+      });
+      assert.ok(countOk(outcomes) >= 55, `${countOk(outcomes)} calls succeeded`);
+    });
+  }
+
+  it("is not a backlog of tells, behind which only a health check times out", async () => {
+    await using world = await simulate({ seed: 1 });
+    const ref = await TARGETS.key(world);
+    await ref.ask.insist(0);
+    for (let n = 0; n < 100; n++) ref.tell.insist(50);
+    await load(world, 6, 110, () => ref.with({ timeout: 100 }).ask.insist(0));
+    await ref.ask.insist(0);
   });
 });
 
@@ -102,6 +230,14 @@ describe("an overloaded pool", () => {
       assert.equal(pool.waiting, 0);
     });
   }
+
+  it("finishes tasks in time if it is called by name", async (t) => {
+    const { world } = await archive(t, { size: 1, name: "pool" });
+    const { ask } = world.registry.via("pool").with({ timeout: 1_000 });
+    const outcomes = await load(world, 150, 33, () => ask.insist(100));
+    assert.ok(countOk(outcomes) >= 45, `${countOk(outcomes)} tasks succeeded`);
+    assert.ok(outcomes.every((outcome) => outcome === "ok" || outcome.code === "timeout"));
+  });
 
   it("skips nothing because of an impatient task behind older tasks", async (t) => {
     const { world, pool } = await archive(t, { size: 1 });

@@ -13,8 +13,8 @@ function tell(method: string, cost = 1): Request {
   return new Request({ kind: "tell", method, cost } as never, NEAR, Infinity);
 }
 
-function ask(id: number, node = NEAR): Request {
-  return new Request({ kind: "ask", method: `ask ${id}`, id, cost: 1 } as never, node, Infinity);
+function ask(id: number, node = NEAR, deadline = Infinity): Request {
+  return new Request({ kind: "ask", method: `ask ${id}`, id, cost: 1 } as never, node, deadline);
 }
 
 /** `grants` collects the nodes that receive credits. */
@@ -131,6 +131,21 @@ describe("removal from an Inbox", () => {
     assert.deepEqual(found, [[FAR, false], [NEAR, true]]);
     assert.deepEqual(drain(inbox), [timer, "ask 2"]);
   });
+
+  for (const [running, deadline] of [["with", 1], ["without", Infinity]] as const) {
+    it(`reports the first of the asks among tells, behind an ask ${running} a deadline`, () => {
+      const inbox = createInbox();
+      inbox.offer(ask(1, NEAR, deadline));
+      for (const id of [2, 3, 4, 5]) offerAll(inbox, tell("note"), ask(id, NEAR, 1));
+      inbox.withdraw(NEAR, 5);
+      inbox.take();
+      offerAll(inbox, ask(6, NEAR, 1));
+      const found: boolean[] = [];
+      for (const id of [3, 2, 4, 6]) inbox.withdraw(NEAR, id, (_, isFirst) => found.push(isFirst));
+      const skipsTells = deadline !== Infinity;
+      assert.deepEqual(found, [false, skipsTells, skipsTells, skipsTells]);
+    });
+  }
 
   it("finds the asks that arrive after a withdrawal, but no ask that has left", () => {
     const inbox = createInbox({ capacity: 3, overflow: "drop_oldest" });

@@ -132,6 +132,18 @@ test("keyed actors on several threads form one row, and a search lists any key",
   }
 });
 
+test("the timeout of a call to a named pool counts once", async (t) => {
+  const system = await startMeasured(t);
+  await createPool(system, stuckModule, undefined, { size: 1, name: "pool" });
+  const { ask } = system.registry.via("pool").with({ timeout: 20 });
+  for (let n = 0; n < 3; n++) await assert.rejects(ask.wait(), { code: "timeout" });
+  const row = await eventually("the timeouts to be counted", async () => {
+    const found = await rowOf(system, "pool");
+    return found.timeouts >= 3 && found;
+  });
+  assert.equal(row.timeouts, 3);
+});
+
 for (const placement of ["local", "thread"] as const) {
   test(`a row counts drops, rejections and timeouts (placement ${placement})`, async (t) => {
     const system = await startMeasured(t);
