@@ -69,7 +69,7 @@ for (const page of ["README.md", ...howTo.sort()]) {
   // These tutorials have their own tests, which save the tutorials' files first.
   if (
     commands.length === 0 ||
-    /change_the_rules|find_a_race|find_the_bottleneck|run_a_large_sweep|run_an_experiment|test_your_supervision_tree/
+    /change_the_rules|find_a_race|find_the_bottleneck|run_a_large_sweep|run_an_experiment|test_your_own_protocol|test_your_supervision_tree/
       .test(page)
   ) continue;
   test(
