@@ -9,6 +9,7 @@ import { isDefinition, toError } from "../../actors/mod.ts";
 import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
 import type { ClusterTime } from "../../p2p/cluster/mod.ts";
 import { type ActorSystem, clockStart, threadClock } from "../../actors/runtime/mod.ts";
+import { isUserLocation, listLocations } from "../../actors/runtime/core/stack_frames.ts";
 import { createSystemOnThreads } from "../../actors/runtime/create_system.ts";
 import { constant, tabulateLatency } from "../../actors/simulation/network/latency.ts";
 import type { SharedResources } from "../../actors/simulation/shared_resources.ts";
@@ -93,11 +94,12 @@ function callWithSetup<T>(name: string, fn: (setup: SystemSetup) => T, setup: Sy
     return fn(setup);
   } catch (cause) {
     const { message, stack = "" } = toError(cause);
+    const place = listLocations(stack).find(isUserLocation);
     throw new NoScenarioError(
       `the system's ${name}() failed with seed ${setup.seed} and params ${
         JSON.stringify(setup.params)
       }: ${message}`,
-      { cause, hint: /^ +(at .*:\d+.*)$/m.exec(stack)?.[1] },
+      { cause, hint: place && `at ${place}` },
     );
   }
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SimulatedHost } from "../../../src/actors/simulation/simulated_host.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { cleanups } from "./chain.ts";
 import { runChain } from "./chain_support.ts";
@@ -63,4 +64,13 @@ test("every cleanup runs after a run, even if the latency exceeds the shutdown's
   cleanups.length = 0;
   await runChain({ nodes: 4, latency: 1_000, cleansUp: true }, "until: 5s");
   assert.deepEqual(cleanups, [4, 3, 2, 1]);
+});
+
+test("the shutdown's notifications grow linearly with the actors", async (t) => {
+  const finishDown = t.mock.method(SimulatedHost.prototype, "finishDown");
+  await runChain({ nodes: 20 });
+  assert.equal(finishDown.mock.callCount(), 0, "without cleanups, there is no shutdown");
+  await runChain({ nodes: 20, cleansUp: true });
+  const count = finishDown.mock.callCount();
+  assert.ok(count >= 20 && count <= 4 * 20, `${count} notifications`);
 });
