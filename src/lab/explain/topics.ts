@@ -98,6 +98,12 @@ const CHECK_TOPICS: readonly Topic[] = [
       "Trigger it with `when: { event: candidate }`.",
     ],
   },
+  {
+    kind: "check",
+    name: "no-errors",
+    description: "no actor of your own system crashed with an error that no fault injected",
+    more: ["The check runs only if `expect.always` lists it."],
+  },
   ...MUTANTS.map(({ name, says, model }): Topic => ({
     kind: "mutant",
     name,
