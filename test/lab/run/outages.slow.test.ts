@@ -83,7 +83,10 @@ function stateAt(t: number, { fired }: RunResult, lines: readonly TraceLine[]) {
     if (2 * followers.length > peers.length) {
       const count = (kind: string) =>
         own.filter((line) => line.kind === kind && happenedAt(line) <= t).length;
-      const hasLease = count("election.lease_gained") > count("election.served");
+      // The wait for the lease of a tracker that won before time 0 does not count.
+      const isFirst = own.some(({ kind, t }) => kind === "election.win" && t <= 0);
+      const leases = Math.max(count("election.lease_gained"), isFirst ? 1 : 0);
+      const hasLease = leases > count("election.served");
       return { t, epoch, isAgreed: followers.length === reached.length, hasLease };
     }
   }

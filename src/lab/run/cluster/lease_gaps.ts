@@ -7,7 +7,8 @@ import type { Outage } from "../outages.ts";
 
 /**
  * Returns the periods between the outages in which the serving tracker waited for its first lease,
- * or had lost its lease.
+ * or had lost its lease. A run can begin just before its tracker's first lease. That wait belongs to
+ * the first election, so that a healthy cluster is never unavailable.
  *
  * @param lines the trace, in time order
  */
@@ -16,7 +17,9 @@ export function findLeaseGaps(lines: readonly TraceLine[], outages: readonly Out
   return outages.flatMap(({ next, until: from = Infinity }, i) => {
     if (next === undefined) return [];
     const to = outages[i + 1]?.at ?? Infinity;
-    return listGaps(changes.get(`${next.leader} ${next.epoch}`) ?? [])
+    const gaps = listGaps(changes.get(`${next.leader} ${next.epoch}`) ?? []);
+    const isFirstElection = from <= 0 && gaps[0]!.until !== undefined;
+    return gaps.slice(isFirstElection ? 1 : 0)
       .map(({ at, until = Infinity }) => ({ at: Math.max(at, from), until: Math.min(until, to) }))
       .filter(({ at, until }) => at < until);
   });
@@ -44,7 +47,7 @@ function listLeaseChanges(lines: readonly TraceLine[]): LeaseChange[] {
   return changes;
 }
 
-/** Returns the periods without a lease, given the changes of one tracker in one epoch. */
+/** Returns the periods without a lease of one tracker in one epoch, from before its first lease. */
 function listGaps(changes: readonly LeaseChange[]): Period[] {
   const gaps: Period[] = [];
   let lostAt: number | undefined = -Infinity;

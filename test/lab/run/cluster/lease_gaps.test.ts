@@ -40,6 +40,12 @@ for (
   });
 }
 
+test("the wait for the lease of the first election is no gap, unless the lease never follows", () => {
+  const term = [{ ...TERM[0], until: 0 }, TERM[1]];
+  assert.deepEqual(findLeaseGaps([gained(2), lapsed(50, 0)], term), [{ at: 50, until: 100 }]);
+  assert.deepEqual(findLeaseGaps([], term), [{ at: 0, until: 100 }]);
+});
+
 test("a tracker that a later epoch deposes before its first lease has not served", () => {
   const lines = [
     line(0, "peer.up"),
