@@ -40,7 +40,7 @@ test("troupe run prints the summary of a passing scenario and saves the run", as
   assert.match(stdout, /ok {4}one-winner-per-epoch +5 of 5\n/);
   assert.match(
     stdout,
-    /ok {4}failover\.p90 < 900 +failover\.p90 is \d+(\.\d)? ms \(5 samples from 5 runs\)\n/,
+    /ok {4}failover\.p90 < 900ms +failover\.p90 is \d+(\.\d)? ms \(5 samples from 5 runs\)\n/,
   );
   assert.match(stdout, /FAILOVER {3}n 5 {3}mean \d+ ms/);
   assert.doesNotMatch(stdout, /replay/);
@@ -94,7 +94,7 @@ test("a failing scenario exits with code 1 and prints exactly one replay command
   const again = await run(commands[0]!.split(" ").slice(1), { cwd: dir.path });
   assert.equal(again.code, 1);
   assert.match(again.stdout, /0\.500s +crash peer-\d/);
-  assert.match(again.stdout, /FAIL {2}failover\.p90 < 1: failover\.p90 is \d+/);
+  assert.match(again.stdout, /FAIL {2}failover\.p90 < 1ms: failover\.p90 is \d+/);
   assert.match(again.stdout, /identical to the original run, event for event\n$/);
 });
 
@@ -208,7 +208,7 @@ test("troupe run searches folders, prints one line per scenario, and fails if an
   });
   const { code, stdout } = await run(["run", "all"], { cwd: dir.path });
   assert.equal(code, 1);
-  assert.match(stdout, /^FAIL {2}too slow {3}1 run, .*\n +failover\.p90 < 1: failover\.p90 is/);
+  assert.match(stdout, /^FAIL {2}too slow {3}1 run, .*\n +failover\.p90 < 1ms: failover\.p90 is/);
   assert.match(stdout, /\nok {4}a crash {3}1 run, /);
   assert.match(stdout, /1 of 2 scenarios passed, 1 failed, 0 inconclusive\n$/);
 });
