@@ -65,8 +65,12 @@ export function applyQuotas(machine: MachineLimits, file: Lookup, variable: Look
     Number(file(`${folder}/memory.limit_in_bytes`)),
   ]);
   const slurmCores = Number(variable("SLURM_CPUS_PER_TASK") || variable("SLURM_CPUS_ON_NODE"));
+  // Since libuv 1.49, `machine.cores` is at most the quota rounded down. Versions 1.49 and 1.50 also
+  // scale the quota by the cgroup's weight.
+  const hasQuota = lowestLimit(cpuQuotas) < Infinity;
+  const cores = hasQuota ? Math.max(machine.cores, countAllowedCpus(file)) : machine.cores;
   return {
-    cores: lowestLimit([machine.cores, ...cpuQuotas, slurmCores]),
+    cores: lowestLimit([cores, ...cpuQuotas, slurmCores]),
     memoryBytes: lowestLimit([
       machine.memoryBytes,
       ...memoryQuotas,
@@ -74,6 +78,20 @@ export function applyQuotas(machine: MachineLimits, file: Lookup, variable: Look
       Number(variable("SLURM_MEM_PER_CPU")) * MIB * slurmCores,
     ]),
   };
+}
+
+/** Counts the online CPUs in the affinity mask of the process. Returns 0 if they are unknown. */
+function countAllowedCpus(file: Lookup): number {
+  const [, allowed = ""] = /^Cpus_allowed_list:(.*)$/m.exec(file("/proc/self/status")) ?? [];
+  const online = new Set(parseCpuList(file("/sys/devices/system/cpu/online")));
+  return parseCpuList(allowed).filter((cpu) => online.has(cpu)).length;
+}
+
+/** Parses a list such as `0-3,8`. */
+function parseCpuList(list: string): number[] {
+  return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
+    Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => Number(first) + i)
+  );
 }
 
 /** A value that is missing, 0, -1 or `max` sets no limit. */

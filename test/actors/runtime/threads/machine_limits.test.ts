@@ -34,3 +34,23 @@ test("memory.high lowers the memory, because the kernel throttles a process abov
   assert.deepEqual(limitsWith({ ...cgroup, "job/memory.high": "4096\n" }), [64, 4096]);
   assert.deepEqual(limitsWith({ ...cgroup, "job/memory.high": "max\n" }), [64, 8192]);
 });
+
+test("a CPU quota counts in full if the runtime has rounded it down or scaled it", () => {
+  const cases = [
+    { quota: "190000", allowed: "0-7", online: "0-7", cores: 1.9 },
+    { quota: "1600000", allowed: "0-2,10-11,14", online: "0-15", cores: 6 },
+    { quota: "1600000", allowed: "0-127", online: "0-3", cores: 4 },
+    { quota: "190000", allowed: "", online: "", cores: 1 },
+    { quota: "max", allowed: "0-7", online: "0-7", cores: 1 },
+  ];
+  for (const { quota, allowed, online, cores } of cases) {
+    const files: Record<string, string> = {
+      "/proc/self/cgroup": "0::/\n",
+      "/proc/self/status": `Cpus_allowed:\t3\nCpus_allowed_list:\t${allowed}\nMems_allowed:\t9\n`,
+      "/sys/fs/cgroup/cpu.max": `${quota} 100000\n`,
+      "/sys/devices/system/cpu/online": `${online}\n`,
+    };
+    const read = (name: string) => files[name] ?? "";
+    assert.equal(applyQuotas({ cores: 1, memoryBytes: 1 }, read, read).cores, cores);
+  }
+});
