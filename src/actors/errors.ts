@@ -187,6 +187,13 @@ export class AskTimeoutError extends ActorError {
   }
 }
 
+/** Returns the error for a call by name whose time was over before the name's owner was known. */
+export function lookupTimeoutError(name: string, method: string, timeout: number): AskTimeoutError {
+  const message = `The lookup of the name "${name}" timed out after ${Math.round(timeout)} ms, ` +
+    `so "${method}" was not sent. Set a longer limit with ref.with({ timeout })`;
+  return new AskTimeoutError(name, method, timeout, "no", message);
+}
+
 export const RAISE_TIMEOUT = "Set a longer limit with .with({ timeout }).";
 
 /** From this number of waiting calls, a timeout's message names the backlog. */
