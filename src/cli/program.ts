@@ -18,6 +18,7 @@ import { manualPage } from "./paths.ts";
 import { exitCodeOf, hintOf, UsageError } from "./errors.ts";
 import { EXIT, EXIT_CODES } from "./exit_codes.ts";
 import { errorLine } from "./text/json.ts";
+import { UnknownOptionError } from "./parser/unknown_option.ts";
 import { createUnknownWordError } from "./parser/unknown_word.ts";
 import { VERSION } from "../actors/util/version.ts";
 
@@ -98,6 +99,7 @@ export function makeProgram(
     else {
       applyDefinition(command, definition, io, stopping, ran);
       if (!json) addExampleToErrors(command, definition, io);
+      throwOnUnknownOption(command);
     }
   }
   addHelp(program);
@@ -221,6 +223,18 @@ function addExampleToErrors(command: Command, definition: CliCommand, io: Io): v
           applyInvocationToText(line, called).replace(/(?<= )examples\/\S+$/, manualPath)
         }\n`,
       );
+    },
+  });
+}
+
+/** Makes `command` throw instead of printing, so that the error can get a hint. */
+function throwOnUnknownOption(command: Command): void {
+  const { outputError } = command.configureOutput();
+  command.configureOutput({
+    outputError(text, write) {
+      const [, word] = /^error: unknown option '(.*)'$/m.exec(text) ?? [];
+      if (word !== undefined) throw new UnknownOptionError(plainError(text), command.name(), word);
+      outputError?.(text, write);
     },
   });
 }

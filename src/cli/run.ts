@@ -8,6 +8,7 @@ import { codeOf, errorText, exitCodeOf, hintOf, Interrupted, unwrapSuppressed } 
 import { EXIT, STOP_CODES } from "./exit_codes.ts";
 import type { Io, StopReason } from "./io.ts";
 import type { ScenarioError } from "../lab/scenario/problem.ts";
+import { addOptionHint, UnknownOptionError } from "./parser/unknown_option.ts";
 import { makeProgram, wantsJson } from "./program.ts";
 import { errorLine } from "./text/json.ts";
 import { isError } from "../actors/util/is_error.ts";
@@ -46,7 +47,8 @@ export async function main(argv: readonly string[], io: Io): Promise<number> {
     const running = { json, ran: (code: number) => exitCode = code };
     const program = makeProgram(io, stopping, running, await loadCommands(argv));
     await program.parseAsync([...argv], { from: "user" });
-  } catch (error) {
+  } catch (thrown) {
+    const error = thrown instanceof UnknownOptionError ? await addOptionHint(thrown, argv) : thrown;
     exitCode = await reportError(unwrapSuppressed(error), io, {
       aborted: controller.signal.aborted,
       json,

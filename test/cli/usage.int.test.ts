@@ -123,7 +123,11 @@ describe("troupe", () => {
     [["up", "--listen", "here"], /--listen is "here", expected host:port/],
     [["up", "--join", "192.0.2.7:4711", "x"], /--join is "x", expected host:port/],
     [["up", "--net", "Office"], /--net is "Office", expected lowercase letters/],
-    [["up", "--sed", "1"], /unknown option '--sed'\n\(Did you mean --seed\?\)/],
+    [["up", "--sed", "1"], /unknown option '--sed' \(Did you mean --seed\?\)/],
+    [
+      ["run", "x.yaml", "--peers", "7"],
+      /unknown option '--peers'.*--set cluster\.peers=7 instead/s,
+    ],
     [["up", "--name", "x".repeat(64)], /expected up to 63 letters, digits and dashes/],
     [["up", "extra"], /too many arguments/],
     [["up", "--color", "blue"], /argument 'blue' is invalid/],
