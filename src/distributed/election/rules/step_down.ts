@@ -41,8 +41,8 @@ export function deservesGrace(state: State): boolean {
 }
 
 /** Gives a new tracker, or one that has discarded its lease, the time for a first round. */
-export function startGrace({ s, now }: Draft): void {
-  s.graceUntil = now + s.settings.lease + stallAllowance(s.settings, s.lag);
+export function startGrace({ s, now }: Draft, lag: number): void {
+  s.graceUntil = now + s.settings.lease + stallAllowance(s.settings, lag);
   s.countedSince = now;
 }
 

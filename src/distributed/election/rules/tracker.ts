@@ -1,7 +1,7 @@
 // The tracker (leader) role: sends heartbeats, steps down without a quorum, and resigns.
 
 import { type PeerId, quorumOf } from "../config.ts";
-import { addAck, isServing, leaseUntil, noAcks, sentAt } from "../lease.ts";
+import { addAck, isServing, lastRoundAt, leaseUntil, noAcks, sentAt } from "../lease.ts";
 import {
   advancePendingChange,
   recordAckForChange,
@@ -35,7 +35,7 @@ export function becomeTracker(draft: Draft): void {
   s.trackerUri = s.settings.uri;
   s.seq = 0;
   Object.assign(s, noAcks(s.settings, s.config));
-  startGrace(draft);
+  startGrace(draft, s.lag);
   s.servedAt = now;
   s.holders = [];
   restartPacing(s);
@@ -94,13 +94,15 @@ function emitLeaseGained(draft: Draft): void {
  * regain the lease.
  */
 export function onSlept(draft: Draft, ms: number): void {
-  const { s } = draft;
+  const { s, now } = draft;
   if (s.role !== "tracker") return;
   emit(draft, { kind: "slept", epoch: s.epoch, ms });
   if (!deservesGrace(s)) return stepDown(draft, "lease_lost");
+  // Suspending and waking also stall the event loop, but that lag is reported only after the sleep.
+  const stallMs = now - lastRoundAt(s) - s.settings.heartbeat;
+  startGrace(draft, Math.max(s.lag, stallMs));
   Object.assign(s, noAcks(s.settings, s.config));
   s.newcomerAck = NEVER;
-  startGrace(draft);
   sendHeartbeatRound(draft);
 }
 

@@ -144,6 +144,17 @@ describe("a tracker without a lease", () => {
     ]);
   });
 
+  it("gets a grace for the stall that accompanies a system sleep", () => {
+    const tracker = servingTracker();
+    tracker.now += 2_000;
+    feed(tracker, { kind: "slept", ms: 3_600_000 });
+    feed(tracker, { kind: "lag", ms: 600 });
+    tracker.now += 500;
+    feed(tracker, { kind: "timer", generation: tracker.state.generation });
+    receive(tracker, "b", { kind: "HB_R", epoch: 1, seq: tracker.state.seq });
+    assert.ok(isServing(tracker.state, tracker.now));
+  });
+
   it("gets no further grace for changes of its lag after eight minimum timeouts", () => {
     const ms = timeInRole(100, (tracker, elapsedMs) => {
       feed(tracker, { kind: "lag", ms: elapsedMs % 200 === 0 ? 75 : 37.5 });
