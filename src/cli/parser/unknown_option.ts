@@ -58,7 +58,8 @@ export async function addOptionHint(
   { message, command, word }: UnknownOptionError,
   argv: readonly string[],
 ): Promise<UsageError> {
-  const words = argv.slice(argv.indexOf(word));
+  // Combined short options, such as `-fz`, do not contain the rejected `-z` as an argument.
+  const words = argv.includes(word) ? argv.slice(argv.indexOf(word)) : [word];
   const hint = suggestForOption(command, words, await loadOptionTable());
   return new UsageError(message, hint === undefined ? {} : { hint });
 }

@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { loadOptionTable, suggestForOption } from "../../../src/cli/parser/unknown_option.ts";
+import {
+  addOptionHint,
+  loadOptionTable,
+  suggestForOption,
+  UnknownOptionError,
+} from "../../../src/cli/parser/unknown_option.ts";
 
 const table = await loadOptionTable();
 
@@ -29,4 +34,9 @@ test("an option of another command gets advice on what to write instead", () => 
     const [command, ...words] = line.split(" ");
     assert.equal(suggestForOption(command, words, table), hint, line);
   }
+});
+
+test("the advice for one of several combined short options is about that option", async () => {
+  const error = new UnknownOptionError("unknown option '-z'", "logs", "-z");
+  assert.equal((await addOptionHint(error, ["logs", "-fz", "--watch"])).hint, undefined);
 });
