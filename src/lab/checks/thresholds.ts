@@ -77,13 +77,14 @@ function compareWithLimit(
   const evidence = runs.length === 1
     ? describeSampleCount(n, samples.unfinished.length)
     : describeRuns(stat, runs, format);
+  const note = uncalled === undefined ? undefined : describeUnknownMethod(uncalled, runs);
   return {
     verdict,
     message: `${name} is ${value} (${evidence})`,
     measured: low,
     limit,
     ...(verdict === "fail" && { culprit: name }),
-    ...(uncalled !== undefined && { mended: describeUncalledMethod(uncalled, runs) }),
+    ...(note !== undefined && { mended: note }),
   };
 }
 
@@ -96,9 +97,15 @@ function findUncalledMethod(name: string, runs: readonly CheckedRun[]): string |
   return runs.every(isUncalled) ? method : undefined;
 }
 
-/** A run does not list the methods of its actors, so any such name may be misspelled. */
-function describeUncalledMethod(method: string, runs: readonly CheckedRun[]): string {
-  const near = nearest(method, new Set(runs.flatMap(({ stats }) => Object.keys(stats.messages))));
+/** Returns a note, unless an actor has the method, or the method to which it is the reply. */
+function describeUnknownMethod(method: string, runs: readonly CheckedRun[]): string | undefined {
+  const known = new Set(
+    runs.flatMap((
+      { stats },
+    ) => [...Object.keys(stats.messages), ...stats.system?.uncalledMethods ?? []]),
+  );
+  if (known.has(method) || known.has(method.replace(/_reply$/, ""))) return undefined;
+  const near = nearest(method, known);
   const advice = near === undefined ? "Check the spelling." : `Did you mean "${near}"?`;
   return printable(`nothing called the method "${method}". ${advice}`);
 }

@@ -9,6 +9,7 @@ import { isDefinition, toError } from "../../actors/mod.ts";
 import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
 import type { ClusterTime } from "../../p2p/cluster/mod.ts";
 import { type ActorSystem, clockStart, threadClock } from "../../actors/runtime/mod.ts";
+import { listWorkerMethods } from "../../actors/runtime/core/posted_messages.ts";
 import { isUserLocation, listLocations } from "../../actors/runtime/core/stack_frames.ts";
 import { createSystemOnThreads } from "../../actors/runtime/create_system.ts";
 import { constant, tabulateLatency } from "../../actors/simulation/network/latency.ts";
@@ -57,6 +58,8 @@ interface HostOptions extends ExperimentOptions, Pick<SystemSetup, "params"> {}
 
 interface HostListeners {
   onEvent(event: SystemEvent): void;
+  /** Called with the methods of each worker that starts. */
+  onMethods(methods: readonly string[]): void;
   /** Called for an uncaught error on the main thread. */
   onStrayError(error: unknown): void;
 }
@@ -107,15 +110,22 @@ function callWithSetup<T>(name: string, fn: (setup: SystemSetup) => T, setup: Sy
 async function startSimulated(
   module: SystemModule,
   { seed, params }: HostOptions,
-  { onEvent, onStrayError }: HostListeners,
+  { onEvent, onMethods, onStrayError }: HostListeners,
 ): Promise<SystemHost> {
   const setup: SystemSetup = { seed, mode: "sim", folder: SIMULATED_FOLDER, params };
   const root = createRoot(module, setup);
   const options = findOptions(module, setup);
   const quorum = findQuorum(options, setup);
   const { beginTogether: _beginTogether, quorum: _quorum, ...simulation } = options;
-  const world = await createTestWorld({ ...simulation, seed, root, onEvent }, {
+  let threads: SharedResources;
+  const observe = (event: SystemEvent): void => {
+    const { kind, node, actor } = event;
+    if (kind === "actor.started") onMethods(listWorkerMethods(threads.loop(node)?.actors, actor!));
+    onEvent(event);
+  };
+  const world = await createTestWorld({ ...simulation, seed, root, onEvent: observe }, {
     prepare(resources) {
+      threads = resources;
       resources.hasInstantEvents = true;
       // The latency models the user's network, of which the registry is not a part.
       if (options.latency !== undefined) resources.network.instantThread = REGISTRY_NAME;
@@ -159,7 +169,7 @@ async function shutDownSimulated(system: ActorSystem, resources: SharedResources
 async function startLive(
   module: SystemModule,
   { seed, folder: kept, params }: HostOptions,
-  { onEvent, onStrayError }: HostListeners,
+  { onEvent, onMethods, onStrayError }: HostListeners,
 ): Promise<SystemHost> {
   const folder = kept === undefined
     ? await mkdtemp(join(tmpdir(), "troupe-run-"))
@@ -183,7 +193,7 @@ async function startLive(
   try {
     quorum = findQuorum(options, setup);
     const root = createRoot(module, setup);
-    const common = { root, threads, liveness, seed, onEvent: live.listen(onEvent) };
+    const common = { root, threads, liveness, seed, onEvent: live.listen(onEvent, onMethods) };
     system = await createSystemOnThreads({ ...common, faults: true, onCrash: false }, {
       latencies: latency === undefined ? undefined : tabulateLatency(latency),
       hasInstantRegistry: true,

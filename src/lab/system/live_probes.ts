@@ -2,7 +2,7 @@
 
 import process from "node:process";
 import type { SystemEvent } from "../../actors/mod.ts";
-import { MESSAGE_POSTED } from "../../actors/runtime/core/posted_messages.ts";
+import { MESSAGE_POSTED, METHODS_LISTED } from "../../actors/runtime/core/posted_messages.ts";
 import { type ActorSystem, clockStart, threadClock } from "../../actors/runtime/mod.ts";
 import type { SystemModuleOptions } from "./api.ts";
 import { LagMeter } from "../run/lag_meter.ts";
@@ -28,10 +28,14 @@ export class LiveProbes implements Disposable {
     for (const name of STRAY_EVENTS) process.on(name, onStrayError);
   }
 
-  /** Returns the system's event listener, which passes all but the message reports to `next`. */
-  listen(next: (event: SystemEvent) => void): (event: SystemEvent) => void {
+  /** Returns the system's event listener, which passes all but the threads' reports to `next`. */
+  listen(
+    next: (event: SystemEvent) => void,
+    onMethods: (methods: readonly string[]) => void,
+  ): (event: SystemEvent) => void {
     return (event) => {
       if (event.kind === MESSAGE_POSTED) return this.#messages.posted(event);
+      if (event.kind === METHODS_LISTED) return onMethods(event.data["methods"] as string[]);
       if (event.kind === "actor.started") this.#messages.started(event);
       next(event);
     };

@@ -25,6 +25,8 @@ export class SystemMeasurements {
   readonly userSamples: UserSamples = new UserSamples(SYSTEM_MEASUREMENTS);
   readonly messages: MessageCounter = new MessageCounter();
   readonly deadLetters: DeadLetters = new DeadLetters();
+  /** The methods of all workers that have started. */
+  readonly #methods = new Set<string>();
   /** The lines from which the outages are computed. */
   readonly #lines: TraceLine[] = [];
   #sampleError: CheckResult | undefined;
@@ -33,6 +35,15 @@ export class SystemMeasurements {
     this.deadLetters.observe(line);
     if (line.kind === "sample") this.#recordSample(line);
     else if (line.kind.startsWith("fault.") || readChange(line)) this.#lines.push(line);
+  }
+
+  addMethods(methods: readonly string[]): void {
+    for (const method of methods) this.#methods.add(method);
+  }
+
+  listUncalledMethods(): string[] {
+    const { byKind } = this.messages;
+    return [...this.#methods].filter((method) => !Object.hasOwn(byKind, method)).sort();
   }
 
   #recordSample({ seq, data = {} }: TraceLine): void {

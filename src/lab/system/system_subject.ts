@@ -83,6 +83,7 @@ async function startRun(
       record(event);
       errors.observe(event, seq);
     },
+    onMethods: (methods) => measurements.addMethods(methods),
     onStrayError: (error) => strays.push(error),
   });
   const subject = new SystemSubject(module, host, strays, errors, leader, measurements);
@@ -370,6 +371,7 @@ export class SystemSubject implements Subject {
     const errors = this.#errors.summary;
     const deadLetters = this.#measurements.deadLetters.summary;
     const unmatchedMethods = this.#matches.listUnmatched();
+    const uncalledMethods = this.#measurements.listUncalledMethods();
     const { live } = this.host;
     return {
       failovers: [],
@@ -388,6 +390,7 @@ export class SystemSubject implements Subject {
         ...(deadLetters && { deadLetters }),
         ...(live?.ignoredOptions.length && { ignoredOptions: live.ignoredOptions }),
         ...(unmatchedMethods.length > 0 && { unmatchedMethods }),
+        ...(uncalledMethods.length > 0 && { uncalledMethods }),
         digest: journal.reduce(
           (sum, { t, kind, data = {} }) => hash(`${t} ${kind} ${data["result"] ?? ""}`, sum),
           FNV_BASIS,

@@ -49,6 +49,12 @@ test("a live run of a system has its latency, and the messages of a simulation",
   });
 });
 
+test("a live run lists the methods that nothing called", async () => {
+  // With a mistake, the check does not call `hasToken`. Without a disk fault, a write is harmless.
+  const { result } = await runChain({ nodes: 1, mistake: "write" }, "until: 10ms", "live");
+  assert.deepEqual(result.stats.system?.uncalledMethods, ["hasToken"]);
+});
+
 test("an uncaught error on the main thread fails a live run", async () => {
   await using dir = await tempDir();
   await writeFile(join(dir.path, "throws.yaml"), `${SCENARIO}params: { throws: true }`);

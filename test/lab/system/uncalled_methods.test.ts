@@ -13,13 +13,17 @@ async function run(count: number) {
   return await runSchedule(schedule, { seed: 1, mode: "sim" });
 }
 
-test("a threshold on a method that nothing called sees 0, and gets a note", async () => {
+test("a threshold on a method that nothing called sees 0, with a note if it is misspelled", async () => {
   const [idle, busy] = [await run(0), await run(1)];
+  assert.deepEqual(idle.stats.system?.uncalledMethods, ["send", "take"]);
   const note = (method: string, advice: string) =>
     `nothing called the method "${method}". ${advice}`;
   const cases = [
-    [[idle], "messages.take.max", 0, "pass", note("take", "Check the spelling.")],
-    [[idle, idle], "messages.take", 1, "fail", note("take", "Check the spelling.")],
+    [[idle], "messages.take.max", 0, "pass", undefined],
+    [[idle], "messages.take_reply.max", 0, "pass", undefined],
+    [[idle], "messages.tkae.max", 0, "pass", note("tkae", 'Did you mean "take"?')],
+    [[idle], "messages.whichChildren.max", 0, "pass", note("whichChildren", "Check the spelling.")],
+    [[idle, idle], "messages.take", 1, "fail", undefined],
     [[busy], "messages.tkae.sum", 0, "pass", note("tkae", 'Did you mean "take"?')],
     [[idle, busy], "messages.take.sum", 1, "pass", undefined],
     [[busy], "messages.take.mxa", 0, "inconclusive", undefined],

@@ -8,7 +8,7 @@ export interface LiveSettings {
   readonly latencies?: readonly number[] | undefined;
   /** Whether messages from and to the registry are exempt from `latencies`. */
   readonly hasInstantRegistry?: boolean;
-  /** Whether threads emit a `MESSAGE_POSTED` event for each message of the user's actors. */
+  /** Whether threads emit `MESSAGE_POSTED` and `METHODS_LISTED` events for the user's actors. */
   readonly reportsMessages?: boolean;
   /** The table in which threads record their load. */
   readonly load?: LoadTable | undefined;

@@ -1,13 +1,18 @@
-// Describes the messages that a thread sends, so that a run can count them.
+// Describes the messages that a thread sends and the methods of its actors, so that a run can count
+// the calls of each method.
 
 import type { Envelope, RequestEnvelope } from "../../codec/envelope.ts";
 import { type ActorId, kernelId, type NodeId, nodeOf } from "../../ids.ts";
 import { KEY_META } from "../../key_protocol/routing.ts";
 import { ACTOR_ROLES } from "../../meter.ts";
 import type { ActorNode } from "../../node/node.ts";
+import { REGISTRY_NAME } from "../../registry/mod.ts";
 
 /** The kind of the event whose data is a {@linkcode PostedMessage}. */
 export const MESSAGE_POSTED = "lab.posted";
+
+/** The kind of the event that follows `actor.started`. Its data has the actor's `methods`. */
+export const METHODS_LISTED = "lab.methods";
 
 /** An ask or a tell. */
 export type PostedRequest = {
@@ -38,6 +43,12 @@ export function senderOf(
   // A router forwards a call on behalf of the original sender, whose message counts separately.
   if (request.kind === "tell" || node?.base.routers.has(postingActor!)) return postingActor;
   return request.from ?? request.chain?.at(-1);
+}
+
+/** Returns the methods of a running worker, and none for a supervisor. */
+export function listWorkerMethods(node: ActorNode | undefined, actor: ActorId): string[] {
+  const cell = node?.cell(actor);
+  return cell?.kind === "worker" && cell.name !== REGISTRY_NAME ? cell.work.methods : [];
 }
 
 /** Returns `undefined` for a signal, and for a request to a kernel. */
