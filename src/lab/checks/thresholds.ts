@@ -2,6 +2,7 @@
 
 import { nearest, printable } from "../../actors/util/text.ts";
 import type { CheckResult, Verdict } from "../results/run_result.ts";
+import { NO_ERRORS } from "../scenario/check_system.ts";
 import type { PlannedCheck } from "../scenario/schedule.ts";
 import { formatInUnitOf, parseLimit } from "../scenario/thresholds.ts";
 import {
@@ -25,8 +26,18 @@ import { STAT_NAME } from "../statistics/metrics.ts";
 type Operator = NonNullable<PlannedCheck["op"]>;
 type CheckedRun = MeasuredRun & { readonly checks?: readonly CheckResult[] };
 
-/** After an error in a system's `work` or a stall, a name without samples may be spelled right. */
-export function stoppedEarly({ stats, checks = [] }: CheckedRun): boolean {
+/** After an error or a stall, a name without samples may be spelled right. */
+export function mayLackSamples(run: CheckedRun): boolean {
+  return stoppedEarly(run) || failedWithActorError(run);
+}
+
+/** Some systems crash on purpose, so an error counts only if the scenario forbids errors. */
+function failedWithActorError({ stats, checks = [] }: CheckedRun): boolean {
+  return stats.system?.errors !== undefined &&
+    checks.some(({ check, verdict }) => check === NO_ERRORS && verdict === "fail");
+}
+
+function stoppedEarly({ stats, checks = [] }: CheckedRun): boolean {
   return stats.system !== undefined &&
     checks.some(({ check, verdict }) =>
       (check === "work" && verdict === "fail") || check === "dead-letters"
@@ -58,8 +69,9 @@ function compareWithLimit(
     uncalled === undefined ? recorded : new Map([[`messages.${uncalled}`, "count"]]),
   );
   if (stat === undefined) {
-    const message = runs.some(stoppedEarly)
-      ? `${name}: no samples, and the run stopped early`
+    const reason = runs.some(stoppedEarly) ? "the run stopped early" : "an actor crashed";
+    const message = runs.some(mayLackSamples)
+      ? `${name}: no samples, and ${reason}`
       : describeUnknownStat(name, recorded);
     return { verdict: "inconclusive", message, limit };
   }

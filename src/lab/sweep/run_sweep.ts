@@ -3,7 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { rm } from "node:fs/promises";
 import { largest } from "../../actors/util/largest.ts";
-import { stoppedEarly } from "../checks/thresholds.ts";
+import { mayLackSamples } from "../checks/thresholds.ts";
 import { estimateMemory } from "../run/cluster/memory_estimate.ts";
 import { RunWorkers } from "../run/run_workers.ts";
 import { runAndSave } from "../run_folder/run_and_save.ts";
@@ -203,7 +203,7 @@ class Sweep implements AsyncDisposable {
       isInterrupted: stop === "edit" || (stop !== undefined && results.length < seeds.length),
       hasEditedImport: this.#guard.hasEditedImport(setting),
       recorded: listRecorded(results),
-      hasStoppedRun: results.some(stoppedEarly),
+      hasStoppedRun: results.some(mayLackSamples),
     };
   }
 

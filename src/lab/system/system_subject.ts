@@ -85,6 +85,8 @@ async function startRun(
     },
     onMethods: (methods) => measurements.addMethods(methods),
     onStrayError: (error) => strays.push(error),
+  }).catch((error) => {
+    throw errors.locateStartError(error, String(options.seed));
   });
   const subject = new SystemSubject(module, host, strays, errors, leader, measurements);
   return await Experiment.begin(subject, recorder, options);
@@ -273,14 +275,15 @@ export class SystemSubject implements Subject {
     const workResult = this.#isHalted && typeof work !== "object"
       ? haltedResult("work")
       : evaluateWork(work, traced);
+    const wantsNoErrors = isListed(schedule, NO_ERRORS) && isBuiltIn(NO_ERRORS);
+    const errorResults = wantsNoErrors ? [this.#errors.evaluate()] : [];
     const thresholds = schedule.checks.filter(isThreshold).map((threshold) => ({
       check: formatCheckName(threshold),
-      ...evaluateStatistic([{ stats, checks: [workResult] }], threshold),
+      ...evaluateStatistic([{ stats, checks: [workResult, ...errorResults] }], threshold),
     }));
-    const wantsNoErrors = isListed(schedule, NO_ERRORS) && isBuiltIn(NO_ERRORS);
     const checks = [
       // An actor's error comes first, because it often explains the other failures.
-      ...(wantsNoErrors ? [this.#errors.evaluate()] : []),
+      ...errorResults,
       ...own.map((result) =>
         result.verdict === "fail" && schedule.allow?.includes(result.check)
           ? excuseIfAllowed(result, schedule)

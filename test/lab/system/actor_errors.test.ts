@@ -36,6 +36,24 @@ test("no-errors fails once for an error in a method or a timer, and points at th
   }
 });
 
+test("a sample that a forbidden error prevented is not called an unknown statistic", async () => {
+  const explain = async (always: string): Promise<string> => {
+    const text = `until: 200ms\nexpect: { always: [${always}], stats: { hops.max: "< 5" } }`;
+    const { result } = await runChain({ mistake: "typo" }, text);
+    return result.checks.find(({ check }) => check.includes("hops.max"))!.message;
+  };
+  assert.equal(await explain("no-errors"), "hops.max: no samples, and an actor crashed");
+  assert.match(await explain("work"), /^unknown statistic/);
+});
+
+test("an error in an actor's first start has a hint with its place", async () => {
+  await assert.rejects(runChain({ mistake: "init" }), {
+    code: "start_failed",
+    message: /missing is not a function/,
+    hint: /^at \S+\.[jt]s:\d+:\d+, with seed 1$/,
+  });
+});
+
 test("no-errors ignores injected crashes and disk errors", async () => {
   const faults = `
 faults:

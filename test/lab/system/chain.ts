@@ -16,8 +16,15 @@ export interface ChainParams {
   readonly options?: "of-the-run" | "throwing" | "number" | "misspelled" | "none";
   /** Whether each node emits a sample every millisecond. */
   readonly samples?: boolean;
-  /** What goes wrong when the last node receives the token. */
-  readonly mistake?: "typo" | "timer" | "assertion" | "write" | "listener" | "async-listener";
+  /** What goes wrong when the last node receives the token, or with `init`, when a node starts. */
+  readonly mistake?:
+    | "init"
+    | "typo"
+    | "timer"
+    | "assertion"
+    | "write"
+    | "listener"
+    | "async-listener";
   /** Whether all nodes share one thread. */
   readonly pooled?: boolean;
   /** Whether each node has a cleanup, which calls its successor and adds to `cleanups`. */
@@ -33,6 +40,7 @@ export const node = actor((ctx, args: ChainParams & { i: number; folder: string 
   const { i, nodes = 3, mistake, folder } = args;
   const next = ctx.registry.via<Node>(`n${i + 1}`);
   let hasToken = false;
+  if (mistake === "init") callMissingMethod();
   if (args.samples) setInterval(() => ctx.emit("sample", { name: "noise", value: 0 }), 1);
   if (args.cleansUp) {
     ctx.onTerminate(async () => {
