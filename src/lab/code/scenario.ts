@@ -137,6 +137,10 @@ async function runBody(
     ...(story === "pass" ? [] : [{ check: "scenario", verdict: story, message }]),
     ...controls.checks,
   ];
+  if (controls.listenerError !== undefined) {
+    const message = describeProgramError(controls.listenerError);
+    made.push({ check: "listener", verdict: "fail", message });
+  }
   return { result: experiment.toResult(schedule, findings, began, made), schedule };
 }
 

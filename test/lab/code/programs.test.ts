@@ -103,3 +103,20 @@ test("readParams() parses YAML, and applies the overrides in order", async () =>
   }
   await assert.rejects(readParams({ "cluster.peers": "7" }, "x.js"), /only its params/);
 });
+
+for (
+  const [kind, listener] of Object.entries({
+    listener: () => assert.fail("no peer may crash"),
+    "async listener": () => Promise.reject(new Error("no peer may crash")),
+  })
+) {
+  test(`an error in a program's ${kind} fails the run instead of the process`, async () => {
+    const result = await run(async (c) => {
+      c.cluster.on("peer.down", listener);
+      await c.crash(2);
+    });
+    assert.equal(result.verdict, "fail");
+    const { message } = result.checks.find(({ check }) => check === "listener");
+    assert.match(message, /^no peer may crash \(programs\.test\.\w+:\d+\)$/);
+  });
+}
