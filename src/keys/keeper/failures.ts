@@ -7,7 +7,12 @@ import {
   StartFailedError,
   StoreError,
 } from "../../actors/errors.ts";
-import { describeReason, type ExitReason, isAbnormal } from "../../actors/exit_reason.ts";
+import {
+  describeReason,
+  errorReason,
+  type ExitReason,
+  isAbnormal,
+} from "../../actors/exit_reason.ts";
 import { MaxActiveError } from "../../actors/supervision/errors.ts";
 import type { StateTable } from "../storage/table.ts";
 
@@ -22,9 +27,10 @@ export function findCrash(error: unknown): string | undefined {
   return error.reason.kind === "error" ? undefined : describeCrash(error);
 }
 
-/** @param error says that the key's actor has exited abnormally */
-export function describeCrash(error: NoProcError): string {
-  return `the key crashed (${describeReason(error.reason as ExitReason)})`;
+/** @param error says that the key's actor has exited abnormally, or is the cause of that exit */
+export function describeCrash(error: unknown): string {
+  const reason = error instanceof NoProcError ? error.reason as ExitReason : errorReason(error);
+  return `the key crashed (${describeReason(reason)})`;
 }
 
 /** `busy` and `outage` do not count as attempts of a message. */

@@ -1,6 +1,7 @@
 // Lets a key's actor save a value for `storedKeys()`, so that the calling work is not interrupted.
 
 import { StoreError } from "../../actors/errors.ts";
+import { JobRun } from "../jobs/job_run.ts";
 import { Changes } from "./changes.ts";
 import type { SavedData } from "./saved_data.ts";
 import type { Transactions } from "./transactions.ts";
@@ -61,6 +62,8 @@ async function saveAndRebase(
 function saveValue(saved: SavedData, text: string): Promise<void> {
   const changes = new Changes();
   changes.value = { text, parsed: undefined };
+  // If the database rejects the value, the job must use up an attempt.
+  changes.authors = JobRun.findAuthors(saved.cell.work.request);
   saved.warn(
     "own value",
     "changes its own value with storedKeys(). The calling job, alarm or message continues, and " +

@@ -1,6 +1,6 @@
 // The recorded attempts of one time slice. The key asks before it runs a job that was interrupted.
 
-import { NoProcError } from "../../../actors/errors.ts";
+import { NoProcError, StoreError } from "../../../actors/errors.ts";
 import type {
   Admission,
   InterruptedJob,
@@ -79,13 +79,14 @@ export class WatchedJobs {
    */
   end(error: unknown): boolean {
     const isKilled = findCrash(error) !== undefined;
-    const isRejected = error instanceof NoProcError &&
+    // A failed save can end the time slice before it crashes the actor.
+    const isRejected = (error instanceof NoProcError || error instanceof StoreError) &&
       classifyFailure(error, this.#keeper.table) === "rejected";
     const { removed, authors } = isRejected ? this.#failedSave : NO_SUSPECTS;
     for (const { job, attempt } of this.#watched.values()) {
       const isBlamed = isKilled || removed.includes(job.position) ||
         authors.includes(job.idempotencyKey);
-      if (isBlamed) attempt.interrupt(describeCrash(error as NoProcError));
+      if (isBlamed) attempt.interrupt(describeCrash(error));
       else void attempt.withdraw();
     }
     return isKilled || removed.length + authors.length > 0;
