@@ -67,7 +67,8 @@ function saveValue(saved: SavedData, text: string): Promise<void> {
   saved.warn(
     "own value",
     "changes its own value with storedKeys(). The calling job, alarm or message continues, and " +
-      "does not run again. Assign state.value instead, inside ctx.transaction() in a job",
+      "does not run again. Any copy of the value in a variable is now outdated. " +
+      "Assign state.value instead, inside ctx.transaction() in a job",
   );
   // The next actor's `init` sees the value, as it does after a repair.
   saved.cell.key?.activity?.stopWhenIdle();
