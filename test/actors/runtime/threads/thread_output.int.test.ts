@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RUNTIME } from "../../../../src/actor.ts";
 import { BUFFERS_THREAD_OUTPUT } from "../../../../src/actors/runtime/threads/portability.ts";
 import { budget } from "../../../support/budget.ts";
 import { ENDINGS } from "../fixtures/talker.ts";
@@ -35,4 +36,12 @@ test("a flood meets backpressure after 1 MiB, and continues when that is printed
   const accepted = Number(lines.pop());
   assert.ok(accepted >= 1_024 && accepted < 10_000, `${accepted} lines were accepted`);
   assert.deepEqual([code, lines.length], [0, accepted]);
+});
+
+test("an error in an exit listener of a thread is printed", {
+  skip: RUNTIME === "deno" && "Deno discards such an error if the worker has no work left",
+}, async () => {
+  const { code, output } = await runProgram("ends_talkers.ts", ["0", "exit listener"]);
+  assert.match(output, /failed after its actors had exited: SyntaxError/);
+  assert.equal(code, 0);
 });
