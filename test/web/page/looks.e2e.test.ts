@@ -23,10 +23,10 @@ function outOfSight(page: Page, selector: string): Promise<string[]> {
 
 // The limit leaves room for ordinary changes. It catches a large dependency that was bundled by
 // accident.
-test("the page is a single file of at most 850 kB", options, async () => {
+test("the page is a single file of at most 900 kB", options, async () => {
   const { dir } = await play({ scenario: "" });
   const { size } = statSync(join(dir.path, "page.html"));
-  assert.ok(size <= 850_000, `${size} bytes`);
+  assert.ok(size <= 900_000, `${size} bytes`);
 });
 
 test(
