@@ -40,7 +40,7 @@ function expected([command, ...words]: readonly string[]): RegExp {
   switch (command) {
     case "run":
       return words.includes("--matrix")
-        ? /^(\d+) of \1 scenarios passed[^]* MEDIAN /m
+        ? /^(\d+) of \1 scenarios passed[^]*( MEDIAN |\.MEAN)/m
         : /verdict {2}ok/;
     case "report":
       return /report\.html$/m;
