@@ -71,6 +71,20 @@ describe("a simulated system", () => {
     await assert.rejects(world.settle(), gone);
   });
 
+  it("removes a listener when its signal aborts", async (t) => {
+    const system = await simulated(t);
+    const controller = new AbortController();
+    const received: unknown[] = [];
+    system.on("probe", ({ data }) => received.push(data), { signal: controller.signal });
+    const ref = await system.spawn(actor((ctx) => ({
+      probe: (n: number) => ctx.emit("probe", { n }),
+    })));
+    await ref.ask.probe(1);
+    controller.abort();
+    await ref.ask.probe(2);
+    assert.deepEqual(received, [{ n: 1 }]);
+  });
+
   it("never fires a timer with an infinite delay", async (t) => {
     const system = await simulated(t);
     let fired = false;

@@ -64,10 +64,14 @@ test("findMissingQuorum() follows exits, lost votes and changes of the voters", 
     line(5, "peer.role", 2, { role: "learner" }),
     line(6, "peer.role", 1, { role: "follower" }),
     line(7, "election.config", 1, { data: { voters: ["peer-1", "peer-4"] } }),
+    line(8, "election.config", 1, { data: { voters: ["peer-1", "peer-3"] } }),
+    line(9, "peer.down", 3),
   ];
-  assert.deepEqual(findMissingQuorum(lines, { peers: 4, voters: 3 }), [{ at: 3, until: 6 }, {
-    at: 7,
-  }]);
+  assert.deepEqual(findMissingQuorum(lines, { peers: 4, voters: 3 }), [
+    { at: 3, until: 6 },
+    { at: 7, until: 8 },
+    { at: 9 },
+  ]);
 });
 
 test("a note reports failovers that all began at one point of the heartbeat interval", () => {

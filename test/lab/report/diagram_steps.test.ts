@@ -76,6 +76,10 @@ const ROWS: Record<string, [Line[], string[]]> = {
     ],
     ["a, b crash", "c exits (error: x)", "a restarts"],
   ],
+  "separates the content from a receiver whose name has a colon": [
+    [message("a", "shop: b", 1, 5)],
+    ["a → shop: b: m()", "shop: b receives m"],
+  ],
   "counts more than three actors": [
     ["a", "b", "c", "d"].map((actor) => emit(actor, 1)),
     ["4 actors emit e"],

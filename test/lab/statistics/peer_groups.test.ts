@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { makeStyle } from "../../../src/cli/io.ts";
+import { summaryLines } from "../../../src/cli/lab/summary_lines.ts";
+import type { VerdictFile } from "../../../src/lab/run_folder/mod.ts";
 import {
   parseScenario,
   runSchedule,
@@ -46,6 +49,24 @@ test("a late download makes only the statistics of its own group lower bounds", 
     summarise([result], undefined, stats).measured!.map((one) => [one.value, one.lowerBound]),
     [[1_500, true], [1, true], [3, undefined], [2 * MIB, undefined]],
   );
+});
+
+test("the summary marks a lower bound with > for a time, and with >= for a count", () => {
+  const summary = summarise([result], undefined, ["download.time(stuck).mean", "downloads(2..3)"]);
+  const verdict: VerdictFile = {
+    v: 1,
+    name: schedule.name,
+    verdict: result.verdict,
+    mode: "sim",
+    time: "2026-01-01T00:00:00Z",
+    seeds: [result.seed],
+    thresholds: [],
+    replay: "troupe replay run",
+  };
+  const input = { schedule, verdict, summary, folder: "run", called: "troupe" };
+  const text = summaryLines(input, makeStyle(false)).join("\n");
+  assert.match(text, /\(stuck\)\.mean +> 1500 ms /);
+  assert.match(text, /downloads\(2\.\.3\)\.max +>= 1 /);
 });
 
 test("a group has no samples if the run lacks its ID, or did not record its peers", () => {

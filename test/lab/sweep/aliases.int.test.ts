@@ -122,9 +122,9 @@ test("a snapshot treats a name for an npm package that Deno has not loaded as a 
   skip: !ON_DENO && "only Deno reads an import map",
 }, async () => {
   await using dir = await createProject({
-    "deno.json": { imports: { settings: "npm:yaml" }, lock: false },
+    "deno.json": { imports: { settings: "npm:yaml", parser: "npm:yaml" }, lock: false },
     "app/settings/default.json": {},
-    "app/main.ts": 'import "settings";',
+    "app/main.ts": 'import "settings"; import "parser";',
   });
   assert.deepEqual(await listImported(dir, ["--cached-only", "--deny-run"]), []);
 });

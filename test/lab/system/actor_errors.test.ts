@@ -66,6 +66,14 @@ faults:
   assert.deepEqual([check("no-errors")?.verdict, result.stats.system?.errors], ["pass", undefined]);
 });
 
+test("no-errors still fails for another error after a disk fault", async () => {
+  const faults = "\nfaults: [{ at: 0ms, do: disk, who: n3, fault: full }]";
+  for (const mistake of ["typo", "assertion"] as const) {
+    const { check } = await runChain({ mistake }, LISTED + faults);
+    assert.equal(check("no-errors")?.verdict, "fail", mistake);
+  }
+});
+
 test("a module's own check no-errors takes precedence, and can have a time limit", async () => {
   const system = JSON.stringify(fileURLToPath(moduleUrl("./own_check.ts", import.meta.url)));
   for (const expect of ["{}", "{ eventually: { no-errors: 1ms } }"]) {

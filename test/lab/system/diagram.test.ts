@@ -58,10 +58,36 @@ test("the diagram shows sends, arrivals, events, crashes and lost messages in or
   assert.ok(!page.includes("<took>"), "names stay text");
 });
 
+test("the diagram has times, marks a crash, and puts a label above its arrow", async () => {
+  const { page } = await run("{ at: 140ms, do: crash, who: b, for: 100ms }");
+  const diagram = sectionOf(page, "messages");
+  assert.doesNotMatch(diagram, /NaN|undefined/);
+  const times = [...diagram.matchAll(/text-anchor="end">([\d.]+) s</g)].map(([, time]) => time);
+  assert.deepEqual(times.slice(0, 3), ["0.000", "0.030", "0.060"]);
+  assert.match(diagram, /class="step-crash"[^>]*>\s*<path /);
+  const send = /class="step-send"[^]*? cy="([\d.]+)"[^]*?class="label"[^>]* y="([\d.]+)"/;
+  const [, arrowY, labelY] = send.exec(diagram)!;
+  assert.ok(Number(labelY) < Number(arrowY), `label at ${labelY}, arrow at ${arrowY}`);
+});
+
+test("the names of the lanes are vertical only if they are too wide", () => {
+  const draw = (prefix: string): string => {
+    const lines = Array.from({ length: 10 }, (_, seq): TraceLine => {
+      const [from, to] = [`${prefix}${seq}`, `${prefix}${seq + 1}`];
+      const data = { kind: "tell", from, to, method: "m", sent: seq, text: `tells ${to}: m()` };
+      return { v: 1, seq, t: seq + 1, kind: "lab.message", data };
+    });
+    return sectionOf(render({ result: { ms: 20, fired: [], checks: [] }, lines }), "messages");
+  };
+  assert.match(draw("n"), /text-anchor="middle">n0</);
+  assert.match(draw("storage-replica-"), /rotate\(-90\)">storage-replica-0</);
+});
+
 test("the diagram shows a link fault, and ends with the failed check", async () => {
   const fault = "{ at: 10ms, do: link, who: a, to: b, duplicate: 100%, for: 50ms }";
   const { page } = await run(fault, 1);
   assert.match(listRows(page).join("\n"), /^link .*\n[^]*take\(1\) \(duplicate\)\n.* is over$/m);
+  assert.match(sectionOf(page, "messages"), /class="step-fault" fill="#/);
   assert.match(sectionOf(page, "messages"), />The check unique fails: the check returned false</);
 });
 
