@@ -8,7 +8,7 @@ import { ROOT } from "./troupe.ts";
 test('the matrix of "Choose a restart strategy" prints restarts and failovers', async () => {
   const page = await readFile(new URL("docs/how-to/script_a_cluster.md", ROOT), "utf8");
   await using dir = await tempDir();
-  await dir.write("restarts.yaml", /^# restarts\.yaml\n[^`]+/m.exec(page)![0]);
+  await dir.write("restarts.yaml", /^scenario: restarts\n[^`]+/m.exec(page)![0]);
   const words = /^npx troupe (run restarts\.yaml .*)$/m.exec(page)![1]
     .replace(/--runs \d+/, "--runs 1").split(" ");
   const { code, stdout } = await run(words, { cwd: dir.path });
