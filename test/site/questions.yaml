@@ -124,4 +124,4 @@ customer was charged twice after a retry:
 different upload speeds:
   - scenarios#physical-lines
 which peer finished first:
-  - measurements#results-by-peer
+  - reports#results-by-peer
