@@ -10,6 +10,7 @@ import { JobRun } from "../jobs/job_run.ts";
 import type { AlarmReply } from "../../actors/key_protocol/storage.ts";
 import { MAX_TIME } from "../storage/records.ts";
 import { MAX_VALUE_MIB } from "../../actors/key_protocol/messages.ts";
+import { OutdatedCopies } from "./outdated_copies.ts";
 import { parseValue } from "./saved_data.ts";
 import { USE_ASSIGNMENT } from "./transaction.ts";
 import type { Transactions } from "./transactions.ts";
@@ -47,6 +48,8 @@ export class KeyState {
   /** Undefined if the key has no value. */
   get value(): unknown {
     const { saved } = this.#transactions;
+    if (saved.cell.state === "starting") saved.copies ??= new OutdatedCopies(saved);
+    saved.copies?.recordRead();
     if (saved.hasInvisibleWrite && !this.#hasReadStaleValue) {
       this.#hasReadStaleValue = true;
       void Promise.resolve().then(() => {
@@ -75,6 +78,12 @@ export class KeyState {
     const problem = describeMistakenAlarm(rounded, saved.cell.sender.clock.wall());
     if (problem !== undefined) saved.warn("mistaken alarm", problem);
     return rounded;
+  }
+
+  /** Validates a new value from the user's code. */
+  toNewValue(value: unknown): Value {
+    this.#transactions.saved.copies?.checkWrite();
+    return toValue(value, "value");
   }
 
   assign(operation: string): Changes {
@@ -173,7 +182,7 @@ class StateView<T> implements State<T> {
   }
 
   set value(value: T) {
-    const checked = toValue(value, "value");
+    const checked = this.#state.toNewValue(value);
     this.#state.assign("Assigning state.value").value = checked;
   }
 
@@ -194,7 +203,7 @@ class StateView<T> implements State<T> {
     return this.#state.saveDirectly("state.set()", (changes) => {
       if (options !== undefined) checkKeys(options, ["alarm"]);
       if (options?.alarm !== undefined) changes.alarm = this.#state.toAlarm(options.alarm);
-      changes.value = toValue(value, "value");
+      changes.value = this.#state.toNewValue(value);
     });
   }
 

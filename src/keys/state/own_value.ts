@@ -59,7 +59,7 @@ async function saveAndRebase(
   throw new StoreError("save", saved.cell.name as string, cause, "state");
 }
 
-function saveValue(saved: SavedData, text: string): Promise<void> {
+async function saveValue(saved: SavedData, text: string): Promise<void> {
   const changes = new Changes();
   changes.value = { text, parsed: undefined };
   // If the database rejects the value, the job must use up an attempt.
@@ -71,6 +71,7 @@ function saveValue(saved: SavedData, text: string): Promise<void> {
       "Assign state.value instead, inside ctx.transaction() in a job",
   );
   // The next actor's `init` sees the value, as it does after a repair.
-  saved.cell.key?.activity?.stopWhenIdle();
-  return saved.save(changes);
+  saved.cell.key?.activity?.stopAfterWork();
+  await saved.save(changes);
+  saved.copies?.recordReplacement();
 }

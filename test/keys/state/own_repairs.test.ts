@@ -306,3 +306,74 @@ describe("work that awaits a change to its own key through the system's registry
     assert.deepEqual({ runs, finished }, { runs: 3, finished: 1 });
   });
 });
+
+describe("a key that keeps a copy of its value, and updates itself through the system's registry", () => {
+  /** Starts work that raises the value from 1 to 1000, and then waits for a second. */
+  async function openKey(caller, { readsInInit = true, addsInDone = false } = {}) {
+    const start = actor(async (ctx, key) => {
+      const state = await ctx.state(1);
+      let copy = readsInInit ? state.value : 0;
+      const addToCopy = () => state.value = copy += 10;
+      const run = async () => {
+        await keys.update(key, (value) => Math.max(value, 1_000));
+        await ctx.sleep(1_000);
+      };
+      const job = ctx.job("job", { run, done: () => addsInDone && addToCopy() });
+      ctx.onAlarm(run);
+      return {
+        create: () => state.value = 1,
+        read: () => state.value,
+        add: () => state.value += 10,
+        addToCopy,
+        setCopy: () => state.set(copy += 10),
+        job: () => job.start(null),
+        alarm: () => state.alarm = ctx.clock.wall(),
+      };
+    });
+    const users = keyed({ name: "user", start, storage: sqliteStorage(":memory:") });
+    const world = await simulate({ seed: 1, root: supervisor({}, [users]) });
+    const keys = storedKeys(world.registry, users);
+    const ref = world.registry.via(users, "a");
+    await ref.ask.create();
+    await ref.ask[caller]();
+    await world.advance(100);
+    return { world, ref, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() };
+  }
+
+  it("runs init again before a call that waits for its alarm", async () => {
+    await using key = await openKey("alarm");
+    assert.equal(await key.ref.ask.addToCopy(), 1_010);
+  });
+
+  for (const method of ["addToCopy", "setCopy"]) {
+    it(`rejects ${method}() once during its job, even after another call has read the value`, async () => {
+      await using key = await openKey("job");
+      const { ask } = key.ref;
+      assert.equal(await ask.read(), 1_000);
+      await assert.rejects(ask[method](), { code: "invalid_transaction", message: /Try again/ });
+      await ask[method]();
+      assert.equal(await ask.read(), 1_010);
+    });
+  }
+
+  it("accepts a call that reads the value during its job", async () => {
+    await using key = await openKey("job");
+    assert.equal(await key.ref.ask.add(), 1_010);
+  });
+
+  it("accepts any write during its job if init has not read the value", async () => {
+    await using key = await openKey("job", { readsInInit: false });
+    assert.equal(await key.ref.ask.addToCopy(), 10);
+  });
+
+  it("repeats a sent message or a job that writes the copy, in a new actor", async () => {
+    await using key = await openKey("job");
+    await key.ref.send.addToCopy();
+    await key.world.advance(10_000);
+    assert.equal(await key.ref.ask.read(), 1_010);
+
+    await using other = await openKey("job", { addsInDone: true });
+    await other.world.advance(10_000);
+    assert.equal(await other.ref.ask.read(), 1_010);
+  });
+});
