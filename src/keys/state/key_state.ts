@@ -19,6 +19,8 @@ const ALARM_RANGE = { unit: "milliseconds since the Unix epoch", from: 0, to: MA
 
 export class KeyState {
   onAlarm: (() => unknown) | undefined;
+  /** Set if `init` has read the value. */
+  copies: OutdatedCopies | undefined;
   readonly #transactions: Transactions;
   #hasAssigned = false;
   /** Whether the running code has just read a value that a pending `set()` will replace. */
@@ -48,8 +50,8 @@ export class KeyState {
   /** Undefined if the key has no value. */
   get value(): unknown {
     const { saved } = this.#transactions;
-    if (saved.cell.state === "starting") saved.copies ??= new OutdatedCopies(saved);
-    saved.copies?.recordRead();
+    if (saved.cell.state === "starting") this.copies ??= new OutdatedCopies(saved);
+    this.copies?.recordRead();
     if (saved.hasInvisibleWrite && !this.#hasReadStaleValue) {
       this.#hasReadStaleValue = true;
       void Promise.resolve().then(() => {
@@ -82,7 +84,7 @@ export class KeyState {
 
   /** Validates a new value from the user's code. */
   toNewValue(value: unknown): Value {
-    this.#transactions.saved.copies?.checkWrite();
+    this.copies?.checkWrite();
     return toValue(value, "value");
   }
 

@@ -3,6 +3,7 @@
 import { StoreError } from "../../actors/errors.ts";
 import { JobRun } from "../jobs/job_run.ts";
 import { Changes } from "./changes.ts";
+import type { OutdatedCopies } from "./outdated_copies.ts";
 import type { SavedData } from "./saved_data.ts";
 import type { Transactions } from "./transactions.ts";
 
@@ -24,6 +25,7 @@ export interface ValueChange {
  */
 export async function changeOwnValue(
   transactions: Transactions,
+  copies: OutdatedCopies | undefined,
   change: ChangeValue,
 ): Promise<ValueChange | undefined> {
   const { saved } = transactions;
@@ -31,7 +33,7 @@ export async function changeOwnValue(
   let outcome: Promise<ValueChange> | undefined;
   // The transaction must not fail with the change, whose caller may handle the error.
   await transactions.request(() => {
-    outcome = saveAndRebase(transactions, change);
+    outcome = saveAndRebase(transactions, copies, change);
     return outcome.catch(() => {});
   }).catch(() => {});
   return await outcome;
@@ -39,6 +41,7 @@ export async function changeOwnValue(
 
 async function saveAndRebase(
   { saved, current }: Transactions,
+  copies: OutdatedCopies | undefined,
   change: ChangeValue,
 ): Promise<ValueChange> {
   for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -52,14 +55,17 @@ async function saveAndRebase(
     if (saved.isWriting || saved.value !== stored || current?.changes?.value !== assigned) continue;
     if (rebased !== undefined) current!.changes!.value = { text: rebased, parsed: undefined };
     const isChanged = text !== undefined && text !== previous;
-    if (isChanged) await saveValue(saved, text);
+    if (isChanged) {
+      await saveValue(saved, text);
+      copies?.recordReplacement();
+    }
     return { previous, isChanged };
   }
   const cause = new Error("the value kept changing");
   throw new StoreError("save", saved.cell.name as string, cause, "state");
 }
 
-async function saveValue(saved: SavedData, text: string): Promise<void> {
+function saveValue(saved: SavedData, text: string): Promise<void> {
   const changes = new Changes();
   changes.value = { text, parsed: undefined };
   // If the database rejects the value, the job must use up an attempt.
@@ -72,6 +78,5 @@ async function saveValue(saved: SavedData, text: string): Promise<void> {
   );
   // The next actor's `init` sees the value, as it does after a repair.
   saved.cell.key?.activity?.stopAfterWork();
-  await saved.save(changes);
-  saved.copies?.recordReplacement();
+  return saved.save(changes);
 }
