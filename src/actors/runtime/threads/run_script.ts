@@ -1,7 +1,8 @@
 // Runs a thread's bundled entry script with the V8 code cache.
 
+import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
-import Module, { createRequire } from "node:module";
+import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import process from "node:process";
 import { Script } from "node:vm";
@@ -22,7 +23,7 @@ export function runScript(): void {
   const require = createRequire(file);
   // Bypass the cache if source maps are enabled, because only Node's own loader supports them.
   if (process.sourceMapsEnabled) return void require(file);
-  const code = new Script(Module.wrap(readFileSync(file, "utf8")), {
+  const code = new Script(readAsFunction(file), {
     filename: file,
     ...(compiled && { cachedData: compiled }),
   });
@@ -32,4 +33,13 @@ export function runScript(): void {
   parentPort?.once("message", () => {
     setTimeout(() => parentPort?.postMessage(code.createCachedData()), CODE_CACHE_DELAY_MS).unref();
   });
+}
+
+/**
+ * Wraps a CommonJS script in a function. Joining strings instead would leave a second copy of the
+ * script in the heap of every thread.
+ */
+function readAsFunction(file: string): string {
+  const opening = Buffer.from("(function (exports, require, module, __filename, __dirname) { ");
+  return Buffer.concat([opening, readFileSync(file), Buffer.from("\n});")]).toString();
 }
