@@ -31,7 +31,7 @@ export class KeyActivity {
   /** The report that is due when the actor has no more work. */
   #owed: "used" | "free" | undefined;
   #holds = 0;
-  #stopsAfterWork = false;
+  #stopsWhenIdle = false;
   /** The shortest delay of a timer whose loss is reported. Set when the actor stops as idle. */
   #longTimerMs: number | undefined;
 
@@ -89,15 +89,15 @@ export class KeyActivity {
     };
   }
 
-  /** Stops the busy actor as soon as none of its methods or jobs runs. Queued messages wait. */
-  stopAfterWork(): void {
-    this.#stopsAfterWork = true;
+  /** Stops the busy actor as soon as it has no more work, so that the stop interrupts nothing. */
+  stopWhenIdle(): void {
+    this.#stopsWhenIdle = true;
   }
 
   /** Called whenever the actor may have finished its work. */
   update(): void {
-    if (this.#stopsAfterWork && !this.#cell.work.busy) {
-      this.#stopsAfterWork = false;
+    if (this.#stopsWhenIdle && !this.#isBusy) {
+      this.#stopsWhenIdle = false;
       return this.#cell.requestEnd(SHUTDOWN);
     }
     const owed = this.#owed;

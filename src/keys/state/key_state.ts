@@ -10,7 +10,6 @@ import { JobRun } from "../jobs/job_run.ts";
 import type { AlarmReply } from "../../actors/key_protocol/storage.ts";
 import { MAX_TIME } from "../storage/records.ts";
 import { MAX_VALUE_MIB } from "../../actors/key_protocol/messages.ts";
-import { OutdatedCopies } from "./outdated_copies.ts";
 import { parseValue } from "./saved_data.ts";
 import { USE_ASSIGNMENT } from "./transaction.ts";
 import type { Transactions } from "./transactions.ts";
@@ -19,8 +18,6 @@ const ALARM_RANGE = { unit: "milliseconds since the Unix epoch", from: 0, to: MA
 
 export class KeyState {
   onAlarm: (() => unknown) | undefined;
-  /** Set if `init` has read the value. */
-  copies: OutdatedCopies | undefined;
   readonly #transactions: Transactions;
   #hasAssigned = false;
   /** Whether the running code has just read a value that a pending `set()` will replace. */
@@ -50,8 +47,6 @@ export class KeyState {
   /** Undefined if the key has no value. */
   get value(): unknown {
     const { saved } = this.#transactions;
-    if (saved.cell.state === "starting") this.copies ??= new OutdatedCopies(saved);
-    this.copies?.recordRead();
     if (saved.hasInvisibleWrite && !this.#hasReadStaleValue) {
       this.#hasReadStaleValue = true;
       void Promise.resolve().then(() => {
@@ -80,12 +75,6 @@ export class KeyState {
     const problem = describeMistakenAlarm(rounded, saved.cell.sender.clock.wall());
     if (problem !== undefined) saved.warn("mistaken alarm", problem);
     return rounded;
-  }
-
-  /** Validates a new value from the user's code. */
-  toNewValue(value: unknown): Value {
-    this.copies?.checkWrite();
-    return toValue(value, "value");
   }
 
   assign(operation: string): Changes {
@@ -184,7 +173,7 @@ class StateView<T> implements State<T> {
   }
 
   set value(value: T) {
-    const checked = this.#state.toNewValue(value);
+    const checked = toValue(value, "value");
     this.#state.assign("Assigning state.value").value = checked;
   }
 
@@ -205,7 +194,7 @@ class StateView<T> implements State<T> {
     return this.#state.saveDirectly("state.set()", (changes) => {
       if (options !== undefined) checkKeys(options, ["alarm"]);
       if (options?.alarm !== undefined) changes.alarm = this.#state.toAlarm(options.alarm);
-      changes.value = this.#state.toNewValue(value);
+      changes.value = toValue(value, "value");
     });
   }
 

@@ -8,7 +8,6 @@ import { REPAIR_METHOD } from "../../actors/key_protocol/routing.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../../actors/options.ts";
 import type { NameRef } from "../../actors/ref.ts";
 import { makeNameRef } from "../../actors/refs/name_refs.ts";
-import type { KeyState } from "./key_state.ts";
 import { changeOwnValue, type ChangeValue, type ValueChange } from "./own_value.ts";
 import type { Transaction } from "./transaction.ts";
 import type { Transactions } from "./transactions.ts";
@@ -33,14 +32,12 @@ interface RunningWork {
 
 export class OwnRepairs {
   readonly #transactions: Transactions;
-  readonly #state: KeyState;
   readonly #listRuns: () => Promise<void>[];
   /** The unsent repairs, in order. `proceed` is set when a repair no longer waits for its caller. */
   readonly #held: { proceed?: () => void }[] = [];
 
-  constructor(transactions: Transactions, state: KeyState, listRuns: () => Promise<void>[]) {
+  constructor(transactions: Transactions, listRuns: () => Promise<void>[]) {
     this.#transactions = transactions;
-    this.#state = state;
     this.#listRuns = listRuns;
   }
 
@@ -52,7 +49,7 @@ export class OwnRepairs {
 
   /** See {@linkcode changeOwnValue}. */
   changeValue(change: ChangeValue): Promise<ValueChange | undefined> {
-    return changeOwnValue(this.#transactions, this.#state.copies, change);
+    return changeOwnValue(this.#transactions, change);
   }
 
   /** Runs `operation` on behalf of the thread, because the actor's exit cancels its own calls. */

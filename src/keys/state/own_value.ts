@@ -3,7 +3,6 @@
 import { StoreError } from "../../actors/errors.ts";
 import { JobRun } from "../jobs/job_run.ts";
 import { Changes } from "./changes.ts";
-import type { OutdatedCopies } from "./outdated_copies.ts";
 import type { SavedData } from "./saved_data.ts";
 import type { Transactions } from "./transactions.ts";
 
@@ -25,7 +24,6 @@ export interface ValueChange {
  */
 export async function changeOwnValue(
   transactions: Transactions,
-  copies: OutdatedCopies | undefined,
   change: ChangeValue,
 ): Promise<ValueChange | undefined> {
   const { saved } = transactions;
@@ -33,7 +31,7 @@ export async function changeOwnValue(
   let outcome: Promise<ValueChange> | undefined;
   // The transaction must not fail with the change, whose caller may handle the error.
   await transactions.request(() => {
-    outcome = saveAndRebase(transactions, copies, change);
+    outcome = saveAndRebase(transactions, change);
     return outcome.catch(() => {});
   }).catch(() => {});
   return await outcome;
@@ -41,7 +39,6 @@ export async function changeOwnValue(
 
 async function saveAndRebase(
   { saved, current }: Transactions,
-  copies: OutdatedCopies | undefined,
   change: ChangeValue,
 ): Promise<ValueChange> {
   for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -55,10 +52,7 @@ async function saveAndRebase(
     if (saved.isWriting || saved.value !== stored || current?.changes?.value !== assigned) continue;
     if (rebased !== undefined) current!.changes!.value = { text: rebased, parsed: undefined };
     const isChanged = text !== undefined && text !== previous;
-    if (isChanged) {
-      await saveValue(saved, text);
-      copies?.recordReplacement();
-    }
+    if (isChanged) await saveValue(saved, text);
     return { previous, isChanged };
   }
   const cause = new Error("the value kept changing");
@@ -77,6 +71,6 @@ function saveValue(saved: SavedData, text: string): Promise<void> {
       "Assign state.value instead, inside ctx.transaction() in a job",
   );
   // The next actor's `init` sees the value, as it does after a repair.
-  saved.cell.key?.activity?.stopAfterWork();
+  saved.cell.key?.activity?.stopWhenIdle();
   return saved.save(changes);
 }
