@@ -94,6 +94,20 @@ export class KeyActivity {
     this.#stopsWhenIdle = true;
   }
 
+  /**
+   * Called before a routed message starts. After {@linkcode stopWhenIdle}, that message and all later
+   * ones are left to the next actor, unless the stop would interrupt running work.
+   */
+  yieldsToSuccessor(): boolean {
+    const cell = this.#cell;
+    if (!this.#stopsWhenIdle || cell.work.busy) return false;
+    this.#stopsWhenIdle = false;
+    this.seal();
+    // The actor's tells to itself leave only when their transaction is saved.
+    cell.key?.durability?.whenSaved(() => cell.requestEnd(SHUTDOWN, "tells"));
+    return true;
+  }
+
   /** Called whenever the actor may have finished its work. */
   update(): void {
     if (this.#stopsWhenIdle && !this.#isBusy) {

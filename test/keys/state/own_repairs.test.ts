@@ -306,3 +306,54 @@ describe("work that awaits a change to its own key through the system's registry
     assert.deepEqual({ runs, finished }, { runs: 3, finished: 1 });
   });
 });
+
+describe("a call that arrives after work has updated its own key through the system's registry", () => {
+  /** Calls a method that writes back a copy from `init`, while `caller` is still running. */
+  async function callDuring(caller, method) {
+    const seen = { runs: 0, tells: 0 };
+    const start = actor(async (ctx, key) => {
+      const state = await ctx.state(1);
+      let copy = state.value;
+      const run = async () => {
+        seen.runs++;
+        await keys.update(key, (value) => value + 1_000);
+        await ctx.sleep(1_000);
+        ctx.self.tell.count();
+      };
+      const job = ctx.job("job", { run });
+      ctx.onAlarm(run);
+      return {
+        create: () => state.value = 1,
+        add: () => state.value += 10,
+        addToCopy: () => state.value = copy += 10,
+        count: () => void seen.tells++,
+        run,
+        job: () => job.start(null),
+        alarm: () => state.alarm = ctx.clock.wall(),
+        "sent message": () => ctx.registry.via(users, key).send.run(),
+      };
+    });
+    const users = keyed({ name: "user", start, storage: sqliteStorage(":memory:") });
+    await using world = await simulate({ seed: 1, root: supervisor({}, [users]) });
+    const keys = storedKeys(world.registry, users);
+    const { ask } = world.registry.via(users, "a");
+    await ask.create();
+    await ask[caller]();
+    await world.advance(100);
+    const results = await Promise.all([ask[method](), ask[method]()]);
+    await world.advance(10_000);
+    return { results, ...seen };
+  }
+
+  const expected = { results: [1_011, 1_021], runs: 1, tells: 1 };
+
+  for (const caller of ["alarm", "sent message"]) {
+    it(`waits behind the ${caller} for an actor whose init has seen the value`, async () => {
+      assert.deepEqual(await callDuring(caller, "addToCopy"), expected);
+    });
+  }
+
+  it("does not interrupt a job", async () => {
+    assert.deepEqual(await callDuring("job", "add"), expected);
+  });
+});
