@@ -318,7 +318,11 @@ describe("a call that arrives after work has updated its own key through the sys
         seen.runs++;
         await keys.update(key, (value) => value + 1_000);
         await ctx.sleep(1_000);
-        ctx.self.tell.count();
+        await ctx.transaction(() => {
+          // After a change, the tell waits for the save.
+          state.alarm = null;
+          ctx.self.tell.count();
+        });
       };
       const job = ctx.job("job", { run });
       ctx.onAlarm(run);
