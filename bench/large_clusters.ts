@@ -14,8 +14,8 @@ import type { Row, Section } from "./section.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const SIZES = [20, 50, 100];
-/** The wait after the start, during which the threads open links and collect garbage. */
-const WARM_UP_MS = 8_000;
+/** The wait after the start. 100 threads need about 15 seconds to open links and collect garbage. */
+const WARM_UP_MS = 20_000;
 const IDLE_MS = 3_000;
 /** The wait after the failover, during which the crashed peer returns. */
 const RESTART_WAIT_MS = 2_000;
