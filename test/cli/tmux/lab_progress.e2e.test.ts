@@ -45,7 +45,7 @@ test("a burst of console output from a worker reaches the terminal completely", 
   );
   const readOutput = await terminal.record();
   await terminal.type(`${TROUPE} run s.yaml --runs 2 --jobs 2 --no-trace`);
-  await terminal.see(/2 runs sim/);
+  await terminal.see(/2 runs sim.*\$$/s);
   await eventually("the recorded summary", async () => (await readOutput()).includes("2 runs sim"));
   assert.equal((await readOutput()).match(/called/g)?.length, 2000);
 });
@@ -64,5 +64,7 @@ test("a system's console output keeps its colors above the progress bar", {
   const readOutput = await terminal.record();
   await terminal.type(`env -u CI -u NO_COLOR TERM=xterm-256color ${TROUPE} run s.yaml`);
   await eventually("the recorded output", async () => /answer.*}/.test(await readOutput()));
+  // The command must have saved its run before the folder is removed.
+  await terminal.see(/\$$/);
   assert.ok((await readOutput()).includes("answer: \x1b[33m42"), await readOutput());
 });
