@@ -86,7 +86,7 @@ const TIMING_TESTS = [
   // Deadlines that another thread must meet
   "/busy_threads.int.",
   // A live scenario that needs the tracker to keep its role until the crash
-  "/lab/code/scenario.int.",
+  "/lab/programs/scenario.int.",
   // Short leases that real processes must renew in time
   "/postgres/trial.int.",
   "/singleton/databases/faults.int.",

@@ -2,7 +2,7 @@
 
 import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { isCode, loadScenario, loadsTypeScript } from "../../lab/code/load_scenario.ts";
+import { isCode, loadScenario, loadsTypeScript } from "../../lab/programs/load_scenario.ts";
 import type { MatrixSettings } from "../../lab/run_folder/layout.ts";
 import type { ReadScenario } from "../../lab/scenario/mod.ts";
 import { combineOverrides } from "../../lab/sweep/overrides.ts";

@@ -108,7 +108,7 @@ async function loadRunSpec(
 
 async function loadFromScenarioFile(cwd: string, name: string, seed?: number): Promise<RunSpec> {
   const path = resolveUserPath(cwd, name);
-  const { isCode } = await import("../../../lab/code/load_scenario.ts");
+  const { isCode } = await import("../../../lab/programs/load_scenario.ts");
   if (isCode(path)) {
     throw new UsageError(`${name} is a scenario written in code, which the web UI cannot run`, {
       hint: `Run it with troupe run ${name}, then open the result with troupe play latest`,

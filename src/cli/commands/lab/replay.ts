@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { isCode } from "../../../lab/code/load_scenario.ts";
-import type { ProgramOptions } from "../../../lab/code/mod.ts";
+import { isCode } from "../../../lab/programs/load_scenario.ts";
+import type { ProgramOptions } from "../../../lab/programs/mod.ts";
 import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
@@ -124,7 +124,7 @@ function resolveScenarioPath(run: string, file: string, cwd: string): string {
  * schedule cannot be replayed.
  */
 async function rerunCodeScenario(path: string, options: ProgramOptions): Promise<RunResult> {
-  const { loadScenario } = await import("../../../lab/code/mod.ts");
+  const { loadScenario } = await import("../../../lab/programs/mod.ts");
   const loaded = await loadScenario(path);
   if (loaded.kind !== "code") {
     throw new UsageError(`${path} is no longer a scenario written in code`);

@@ -6,7 +6,7 @@ import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { RUNTIME } from "../../../actors/runtime/mod.ts";
 import { countParallelJobs } from "../../../actors/runtime/threads/machine_limits.ts";
-import { loadsTypeScript } from "../../../lab/code/load_scenario.ts";
+import { loadsTypeScript } from "../../../lab/programs/load_scenario.ts";
 import { checkCoverage, describeCoverage } from "../../../actors/simulation/search/coverage.ts";
 import { formatOrderings } from "../../../actors/simulation/search/seeds.ts";
 import { searchSeeds } from "../../../actors/testing/search_seeds.ts";

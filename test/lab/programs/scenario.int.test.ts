@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { ScenarioBody, TraceLine } from "../../../src/lab.ts";
 import { compare, concretise, runSchedule, scenario } from "../../../src/lab.ts";
-import { loadScenario } from "../../../src/lab/code/mod.ts";
+import { loadScenario } from "../../../src/lab/programs/mod.ts";
 import { misspeltIn } from "../../support/spelling.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 

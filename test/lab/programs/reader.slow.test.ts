@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Controls, parseScenario } from "../../../src/lab.ts";
-import type { LinkArguments } from "../../../src/lab/code/arguments.ts";
-import { ProgramReader } from "../../../src/lab/code/reader.ts";
+import type { LinkArguments } from "../../../src/lab/programs/arguments.ts";
+import { ProgramReader } from "../../../src/lab/programs/reader.ts";
 import { jsonSchema } from "../../../src/lab/scenario/file_schema.ts";
 import { type ScenarioFile, toSchedule } from "../../../src/lab/scenario/mod.ts";
 import { warningsIn } from "../../support/spelling.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Controls, type RunResult, scenario } from "../../../src/lab.ts";
-import { readParams } from "../../../src/lab/code/params.ts";
+import { readParams } from "../../../src/lab/programs/params.ts";
 import { findMetric } from "../../../src/lab/statistics/mod.ts";
 import { warningsIn } from "../../support/spelling.ts";
 
