@@ -2,7 +2,7 @@
  * The entry point of `npm run bench`. Pass section names, as in `npm run bench -- messages
  * threads`, to run only those sections, and `--size 64` for smaller files. Only the ratios, not the
  * absolute times, are comparable between machines. `--update-docs` regenerates the tables of
- * docs/performance.md.
+ * docs/reference/performance.md.
  */
 import process from "node:process";
 import { describeMachine, formatTable } from "./report.ts";

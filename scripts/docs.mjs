@@ -3,7 +3,7 @@
 // between `<!-- name -->` and `<!-- /name -->`, and `PARTS` maps each name to its generator.
 import { execSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import process from "node:process";
 import { codesModule, errorCodes } from "./error_codes.mjs";
 import { definitionsModule, eventsIn, systemKindsModule } from "./event_definitions.mjs";
@@ -184,7 +184,7 @@ async function glossary() {
   const { GLOSSARY } = await load("cli/explain/glossary");
   /** @type {typeof import("../src/p2p/cluster/faults/fault_table.ts")} */
   const { FAULT_ROWS } = await load("p2p/cluster/faults/fault_table");
-  // The table of faults in docs/scenarios.md has the same descriptions.
+  // The table of faults in docs/reference/scenarios.md has the same descriptions.
   const faultTexts = new Set(Object.values(FAULT_ROWS).map(({ description }) => description));
   const isListed = (/** @type {{ text: string }} */ { text }) => !faultTexts.has(text);
   return Object.entries(GLOSSARY).map(([heading, words]) =>
@@ -193,7 +193,7 @@ async function glossary() {
       words.filter(isListed).map(({ names: [usual, ...others], text, page }) => [
         [`**${usual}**`, ...others].join(", "),
         text,
-        `[${page.replace("how-to/", "").replaceAll("_", " ")}](${page}.md)`,
+        `[${posix.basename(page).replaceAll("_", " ")}](${posix.relative("reference", page)}.md)`,
       ]),
     )
   ).join("\n");

@@ -1,5 +1,5 @@
 // Reads the meaning of each error code from the doc comment of its class. `docs.mjs` uses the
-// result for both `troupe explain` and docs/error_codes.md, so neither can disagree with a class.
+// result for both `troupe explain` and docs/reference/error_codes.md, so neither can disagree with a class.
 //
 // A class with a fixed code is described by its comment up to the first tag. A class whose code
 // varies lists its codes in the comment, each as "- `code`: description".

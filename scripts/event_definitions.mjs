@@ -1,5 +1,5 @@
 // Reads the definition of each event kind from the interfaces that give events their types.
-// `docs.mjs` uses the result for docs/events.md and for the tables that troupe needs at run time.
+// `docs.mjs` uses the result for docs/reference/events.md and for the tables that troupe needs at run time.
 import { join } from "node:path";
 import ts from "typescript";
 import { root } from "./files.mjs";
@@ -21,7 +21,7 @@ const SOURCES = {
   LabEventMap: "src/p2p/cluster/events/fault_events.ts",
 };
 
-/** The interfaces under each heading of docs/events.md. */
+/** The interfaces under each heading of docs/reference/events.md. */
 const GROUPS = {
   "Runtime": ["RuntimeEvents"],
   "Machines": ["MachineEvents"],
@@ -43,7 +43,7 @@ const GROUPS = {
 /** @type {Definition[] | undefined} */
 let cached;
 
-/** Returns the kinds under a heading of docs/events.md. @param {string} group */
+/** Returns the kinds under a heading of docs/reference/events.md. @param {string} group */
 export function eventsIn(group) {
   cached ??= readDefinitions();
   return cached.filter(({ source }) => GROUPS[group].includes(source));
@@ -109,7 +109,7 @@ import type { EventDefinition } from "./event_row.ts";
 
 type Group = ${Object.keys(GROUPS).map((group) => `"${group}"`).join(" | ")};
 
-/** The definition of each event kind, under the headings of docs/events.md. */
+/** The definition of each event kind, under the headings of docs/reference/events.md. */
 export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventDefinition>>>> = {
 ${groups.join("")}};
 `;

@@ -1,4 +1,4 @@
-// The tables of docs/performance.md. Each table lies between `<!-- bench: NAME -->` and
+// The tables of docs/reference/performance.md. Each table lies between `<!-- bench: NAME -->` and
 // `<!-- /bench -->`, where NAME is a section or `machine`.
 
 import { formatNumber, formatValue } from "../report.ts";

@@ -10,13 +10,13 @@ import type { Table } from "./tables.ts";
 import { formatMarkdownTable, formatResults, replacePart, selectRows, TABLES } from "./tables.ts";
 
 const ROOT = import.meta.url.endsWith(".ts") ? "../../" : "../../../";
-const PAGE = new URL(`${ROOT}docs/performance.md`, import.meta.url);
+const PAGE = new URL(`${ROOT}docs/reference/performance.md`, import.meta.url);
 const MAIN = fileURLToPath(moduleUrl("../main.ts", import.meta.url));
 const SECTION_TIMEOUT_MS = 600_000;
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
- * Measures the tables of docs/performance.md, and saves the page after each table. A table whose
+ * Measures the tables of docs/reference/performance.md, and saves the page after each table. A table whose
  * section fails reads "Not measured", and the exit code is 1.
  *
  * @param names the sections to repeat in today's run on this machine, or none for a new run
@@ -39,7 +39,7 @@ export async function updatePerformancePage(
       failed.push(table.section);
     }
   }
-  console.log(`\nWrote ${tables.length - failed.length} tables to docs/performance.md.`);
+  console.log(`\nWrote ${tables.length - failed.length} tables to docs/reference/performance.md.`);
   if (failed.length === 0) return;
   console.error(`Some sections failed. Repeat: npm run bench -- --update-docs ${failed.join(" ")}`);
   process.exitCode = 1;

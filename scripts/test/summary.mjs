@@ -38,7 +38,7 @@ export function formatSummary(results, { unselected, omitsCostly, pattern }, ms)
     omitsCostly && tierOf(path) === "unit" && cpuMs > UNIT_BUDGET_MS
   );
   const budgetTitle = `${pluralize(overBudget.length, "file")} above the budget of ` +
-    `${UNIT_BUDGET_MS / 1_000} s of CPU time (see docs/testing.md):`;
+    `${UNIT_BUDGET_MS / 1_000} s of CPU time (see docs/internals/testing.md):`;
   const figures = [
     // Some runtimes count a test as skipped if its title does not match.
     ...skipped > 0 && pattern === undefined ? [`ℹ skipped ${skipped}`] : [],

@@ -1,4 +1,4 @@
-// The table of CLI exit codes. The help, `troupe explain` and docs/cli.md take their descriptions
+// The table of CLI exit codes. The help, `troupe explain` and docs/reference/cli.md take their descriptions
 // from this table.
 
 import type { StopReason } from "./io.ts";

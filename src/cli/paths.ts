@@ -92,7 +92,7 @@ async function statKind(
  *
  * @example
  * ```ts
- * manualPage("scenarios.md", "/home/ana/app"); // node_modules/troupe/docs/scenarios.md
+ * manualPage("reference/scenarios.md", "/home/ana/app"); // node_modules/troupe/docs/reference/scenarios.md
  * ```
  */
 export function manualPage(name: string, cwd: string): string {

@@ -10,9 +10,9 @@ import { EXIT } from "../../src/cli/exit_codes.ts";
 import { root } from "../root.ts";
 
 const commands = [...await loadCommands()];
-const text = readFileSync(join(root(), "docs", "cli.md"), "utf8");
+const text = readFileSync(join(root(), "docs", "reference", "cli.md"), "utf8");
 
-test("docs/cli.md lists every command with its options (update it with npm run docs)", () => {
+test("docs/reference/cli.md lists every command with its options (update it with npm run docs)", () => {
   // The page states once which commands accept --cluster, and how to specify a saved run.
   const [selecting = ""] = /^These commands also accept `-c, --cluster[^.]*\./m.exec(text) ?? [];
   assert.ok(text.replace(/\s+/g, " ").includes(RUN_ARGUMENT_HELP));
@@ -36,8 +36,8 @@ test("docs/cli.md lists every command with its options (update it with npm run d
   assert.deepEqual(missing, []);
 });
 
-test("docs/control_socket.md documents the --json output of every command", () => {
-  const page = readFileSync(join(root(), "docs", "control_socket.md"), "utf8");
+test("docs/reference/control_socket.md documents the --json output of every command", () => {
+  const page = readFileSync(join(root(), "docs", "reference", "control_socket.md"), "utf8");
   const [, table = ""] = page.split(/^## .*by command\n/m);
   const rows = table.split("\n## ")[0]!.split("\n").map((line) => line.split("|")[1] ?? "").join(
     "\n",
@@ -62,7 +62,7 @@ test("the command table lists the same operands that each command declares", () 
   assert.deepEqual(COMMANDS.map(({ name, operands = "" }) => [name, operands]), operands);
 });
 
-test("docs/cli.md lists every console command and every exit code", () => {
+test("docs/reference/cli.md lists every console command and every exit code", () => {
   const missing = CONSOLE_COMMANDS.filter(({ name }) => !text.includes(`\`${name}`));
   assert.deepEqual(missing.map(({ name }) => name), []);
   for (const code of Object.values(EXIT)) assert.match(text, new RegExp(`^\\| ${code} `, "m"));

@@ -50,7 +50,7 @@ async function checkGroup(group: string, t: TestContext): Promise<void> {
   }
 }
 
-describe("the examples of docs/cli.md", () => {
+describe("the examples of docs/reference/cli.md", () => {
   it("are all parsed, and every special case refers to an existing example", () => {
     const all = [...examples.values()].flat();
     assert.ok(all.length >= 70, `${all.length} examples`);

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { ROOT } from "./troupe.ts";
 
-/** How to run an example of docs/cli.md that needs special treatment, and why. */
+/** How to run an example of docs/reference/cli.md that needs special treatment, and why. */
 export interface Otherwise {
   /** Arguments to append. */
   readonly with?: string;
@@ -97,11 +97,11 @@ export const OTHERWISE: Readonly<Record<string, Otherwise>> = {
   "troupe bench --rounds 9 --json": { with: "--rounds 1 --size 1", why: "most of a minute" },
 };
 
-const page = await readFile(new URL("docs/cli.md", ROOT), "utf8");
+const page = await readFile(new URL("docs/reference/cli.md", ROOT), "utf8");
 
-const jsonPage = await readFile(new URL("docs/control_socket.md", ROOT), "utf8");
+const jsonPage = await readFile(new URL("docs/reference/control_socket.md", ROOT), "utf8");
 
-/** The command lines in docs/cli.md, by command group. */
+/** The command lines in docs/reference/cli.md, by command group. */
 export const examples: ReadonlyMap<string, readonly string[]> = examplesOf(page);
 
 function examplesOf(page: string): ReadonlyMap<string, readonly string[]> {

@@ -10,7 +10,7 @@ const files: string[] = filesUnder("test/known_issues");
 const read = (path: string): string => readFileSync(join(root(), path), "utf8");
 
 test("each known issue has both an entry in the manual and a test", () => {
-  const entries = [...read("docs/known_issues.md").matchAll(/^### (.*)$/gm)]
+  const entries = [...read("docs/reference/known_issues.md").matchAll(/^### (.*)$/gm)]
     .map(([, heading]) => heading);
   const tested = files.filter((path) => path.endsWith(".test.ts"))
     .flatMap((path) => [...read(path).matchAll(/^\s*knownIssue\(\s*(["'])(.*?)\1,/gm)])

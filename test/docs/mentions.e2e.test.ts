@@ -30,8 +30,10 @@ function wrongWith(line: string): string | undefined {
   return words.find((word) => /^--?[a-z]/.test(word) && !known.includes(word.split("=")[0]!));
 }
 
+const FOLDERS = ["docs/", "docs/how-to/", "docs/reference/", "docs/internals/"];
+
 async function pages(): Promise<string[]> {
-  const below = await Promise.all(["docs/", "docs/how-to/"].map(async (folder) => {
+  const below = await Promise.all(FOLDERS.map(async (folder) => {
     const names = await readdir(new URL(folder, ROOT));
     return names.filter((name) => name.endsWith(".md")).map((name) => folder + name);
   }));

@@ -70,18 +70,18 @@ function spells(path: string, word: string): boolean {
 
 test("each symbol in the architecture page is in the file that the page names", () => {
   const place = /`([\w#.]+)`\s+in\s+`(\w[\w/]*\.tsx?)`/g;
-  for (const [what, where = ""] of rowsOf("docs/architecture.md", "Where to find it")) {
+  for (const [what, where = ""] of rowsOf("docs/internals/architecture.md", "Where to find it")) {
     assert.ok(where.match(place), what);
   }
-  const wrong = [...read("docs/architecture.md").matchAll(place)].filter(([, symbol = "", path]) =>
-    !symbol.split(".").every((name) => spells(`src/${path}`, name))
-  );
+  const wrong = [...read("docs/internals/architecture.md").matchAll(place)].filter((
+    [, symbol = "", path],
+  ) => !symbol.split(".").every((name) => spells(`src/${path}`, name)));
   assert.deepEqual(wrong.map(([all]) => all), []);
 });
 
-/** The entries of docs/extending.md, each with its example and the text that names its files. */
+/** The entries of docs/internals/extending.md, each with its example and the text that names its files. */
 function listExtensions() {
-  const entries = read("docs/extending.md").split("\n- ").slice(1);
+  const entries = read("docs/internals/extending.md").split("\n- ").slice(1);
   assert.ok(entries.length > 5);
   return entries.map((entry) => {
     const [, example = "", where] = /^\*\*.+?\*\*(?: \((`.+?`)\))?:([^]*)/.exec(entry)!;
@@ -89,7 +89,7 @@ function listExtensions() {
   });
 }
 
-test("docs/extending.md lists every file that contains one of its examples", () => {
+test("docs/internals/extending.md lists every file that contains one of its examples", () => {
   const wrong = listExtensions().flatMap(({ example, where }) =>
     spansOf(example).flatMap((word) => {
       const named = pathsOf(where);
@@ -105,7 +105,7 @@ test("docs/extending.md lists every file that contains one of its examples", () 
   assert.deepEqual(wrong, []);
 });
 
-test("docs/extending.md lists every table module", () => {
+test("docs/internals/extending.md lists every table module", () => {
   const named = listExtensions().flatMap(({ where }) => pathsOf(where));
   const tables = SOURCES.filter((path) => /^\/\/ The table of (?!a )/.test(read(path)));
   assert.ok(tables.length > 5);

@@ -19,7 +19,7 @@ const ROWS: readonly Row[] = [
 ];
 
 test("the performance page has a part for the machine and for each table, and no other", () => {
-  const page = readFileSync(join(root(), "docs/performance.md"), "utf8");
+  const page = readFileSync(join(root(), "docs/reference/performance.md"), "utf8");
   const parts = [...page.matchAll(/<!-- bench: (\S+) -->/g)].map(([, name]) => name);
   assert.deepEqual(parts.sort(), ["machine", ...TABLES.map(({ section }) => section)].sort());
 });

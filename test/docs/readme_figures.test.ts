@@ -42,7 +42,7 @@ for (const { phrase, row, unit, factor } of FIGURES) {
   test(`the README agrees with the row "${row}" of the performance page`, () => {
     const [, stated] = phrase.exec(read("README.md")) ?? assert.fail(`The README lacks ${phrase}`);
     const cell = new RegExp(`\\| ${row} \\| ([\\d.]+) ${unit} \\|`);
-    const [, value] = cell.exec(read("docs/performance.md")) ??
+    const [, value] = cell.exec(read("docs/reference/performance.md")) ??
       assert.fail(`No row matches ${cell}`);
     const measured = Number(value) * factor;
     const error = Math.abs(Number(stated.replaceAll(",", "")) / measured - 1);

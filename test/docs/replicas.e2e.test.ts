@@ -16,7 +16,7 @@ async function readBlocks(page: string): Promise<string[]> {
 }
 
 const [program = "", listing = ""] = await readBlocks("docs/how-to/replicas.md");
-const [grants, repair, tables, additions] = await readBlocks("docs/postgres_tables.md");
+const [grants, repair, tables, additions] = await readBlocks("docs/reference/postgres_tables.md");
 
 test("the replicas guide's program shares a count, with only the documented grants", {
   skip: ON_DENO || needs("postgres").skip,

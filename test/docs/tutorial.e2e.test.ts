@@ -9,7 +9,7 @@ import { createSandbox } from "./shell.ts";
 import { ROOT } from "./troupe.ts";
 import { missingFrom, tasksOf } from "./tutorial.ts";
 
-const PAGE = new URL("docs/lab.md", ROOT);
+const PAGE = new URL("docs/how-to/lab.md", ROOT);
 
 /**
  * Fewer seeds on one thread show as well what a command says; what it finds within its usual minute

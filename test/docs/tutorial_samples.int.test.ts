@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { parseScenario, runMany } from "../../src/lab.ts";
 import { ROOT } from "./troupe.ts";
 
-for (const page of ["lab.md", "how-to/script_a_crash.md"]) {
+for (const page of ["how-to/lab.md", "how-to/script_a_crash.md"]) {
   test(`the seeds of the scenario in ${page} crash at different points of a heartbeat`, async () => {
     const text = await readFile(new URL(`docs/${page}`, ROOT), "utf8");
     const { schedule } = await parseScenario(/^```yaml\n([^]*?)^```$/m.exec(text)![1]!);

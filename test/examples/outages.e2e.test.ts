@@ -11,7 +11,7 @@ import { RunHistory } from "../../src/web/page/history/history.ts";
 let root = dirname(fileURLToPath(import.meta.url));
 while (!existsSync(join(root, "package.json"))) root = dirname(root);
 const folder = join(root, "examples", "outages");
-const manual = readFileSync(join(root, "docs", "outages.md"), "utf8");
+const manual = readFileSync(join(root, "docs", "reference", "outages.md"), "utf8");
 
 /**
  * Runs `schedule`, sees that all of its notes are said in their order, and gives the checks that

@@ -11,7 +11,7 @@ export interface KnownIssueOptions {
 /**
  * Defines a test in `test/known_issues/` that asserts the right behavior and is expected to fail.
  * The run fails if `body` succeeds or throws another error. `heading` is the heading of the defect
- * in `docs/known_issues.md`, as a string literal.
+ * in `docs/reference/known_issues.md`, as a string literal.
  *
  * @example
  * ```ts
@@ -37,7 +37,7 @@ export function knownIssue(
     }
     throw new Error(
       "The test passed. If the defect is fixed, turn the test into a regular test and remove " +
-        "its entry from docs/known_issues.md.",
+        "its entry from docs/reference/known_issues.md.",
     );
   });
 }

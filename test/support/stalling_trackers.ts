@@ -26,7 +26,7 @@ function generate(seed: number) {
 
 /**
  * Stalls some peers regularly, and cuts the tracker off from its quorum in one direction. The other
- * peers are a quorum, so one of them must serve within the time that docs/election.md states.
+ * peers are a quorum, so one of them must serve within the time that docs/internals/election.md states.
  * Returns a description of the run if none does.
  *
  * @param rules replaces the election's step function, for example with a mutant

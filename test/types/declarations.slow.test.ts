@@ -53,7 +53,7 @@ const WAITS = [
 
 for (const { entry, type, method } of WAITS) {
   test(`a program that imports only ${entry} can export every event`, { skip }, async () => {
-    const page = readFileSync(join(root(), "docs", "events.md"), "utf8");
+    const page = readFileSync(join(root(), "docs", "reference", "events.md"), "utf8");
     const rows = [...page.slice(page.indexOf("\n## Runtime")).matchAll(/^\| `(\S+)`/gm)];
     assert.ok(rows.length > 150);
     const helpers = rows.map(([, kind], i) =>

@@ -82,8 +82,8 @@ function complete(program: string): string[] {
   return entries.map(({ name }) => name);
 }
 
-test("every event and field in docs/events.md has a type", () => {
-  const page = readFileSync(join(root(), "docs", "events.md"), "utf8");
+test("every event and field in docs/reference/events.md has a type", () => {
+  const page = readFileSync(join(root(), "docs", "reference", "events.md"), "utf8");
   const rows = [...page.slice(page.indexOf("\n## Runtime")).matchAll(/^\| `(\S+)` +\|(.*?)\|/gm)];
   assert.ok(rows.length > 150);
   const checks = rows.map(([, kind = "", fields = ""]) => {

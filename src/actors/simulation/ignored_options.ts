@@ -8,7 +8,7 @@ export function warnIgnoredOptions(options: Readonly<Record<string, unknown>>): 
     if (value === undefined || value === false) continue;
     warnOnce(
       `This simulation ignores the option "${name}". ` +
-        "See docs/simulation.md#differences-from-real-threads.",
+        "See docs/reference/simulation.md#differences-from-real-threads.",
     );
   }
 }

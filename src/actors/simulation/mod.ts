@@ -1,5 +1,5 @@
 /**
- * Deterministic simulation of actors in one thread, with virtual time. See docs/simulation.md.
+ * Deterministic simulation of actors in one thread, with virtual time. See docs/reference/simulation.md.
  *
  * @module
  */

@@ -57,7 +57,7 @@ interface Explanation {
   readonly text: string;
   /** For an event, the comma-separated names of its fields. */
   readonly data?: string;
-  /** The manual page with more detail, such as `election.md`. */
+  /** The manual page with more detail, such as `reference/raft.md`. */
   readonly page?: string;
 }
 

@@ -1,5 +1,5 @@
 // The table of control socket methods, with the name, parameters and implementing member of each.
-// The server, the client and the table in docs/control_socket.md are derived from it.
+// The server, the client and the table in docs/reference/control_socket.md are derived from it.
 
 import type { Machines, PeerHandle, PeerView } from "../../p2p/cluster/api.ts";
 import {

@@ -3,7 +3,7 @@
 import { codeOf, errorText, hintOf } from "../errors.ts";
 import { isError } from "../../actors/util/is_error.ts";
 
-/** The format version of all `--json` output, which docs/control_socket.md documents. */
+/** The format version of all `--json` output, which docs/reference/control_socket.md documents. */
 const JSON_VERSION = 1;
 
 /**

@@ -8,7 +8,7 @@ export type PeerId = string;
 /**
  * Returns whether the first peer has priority over the second when the protocol breaks a tie. The
  * smaller URI wins, compared by UTF-16 code units, and then the smaller peer ID (see rule R1 in
- * docs/election.md).
+ * docs/internals/election.md).
  *
  * @example
  * ```ts
@@ -36,7 +36,7 @@ export interface Config extends ConfigId {
    * The ID of the lineage (generation) to which this voter set belongs. A new generation starts
    * when a multi-machine network is created, or when its voters are replaced by force after losing
    * their majority. Votes from one generation never count in another (see rule R11 in
-   * docs/election.md). Absent in a single-machine cluster.
+   * docs/internals/election.md). Absent in a single-machine cluster.
    */
   readonly generation?: string;
 }
@@ -82,7 +82,7 @@ export function majority(voters: number): number {
 
 /**
  * Returns the number of votes needed to elect a tracker. The number depends on the whole voter set,
- * never on the peers that are currently reachable (see rule R6 in docs/election.md).
+ * never on the peers that are currently reachable (see rule R6 in docs/internals/election.md).
  */
 export function quorumOf(
   settings: Partial<Pick<Settings, "quorum" | "unsafe">>,
@@ -99,7 +99,7 @@ export function quorumOf(
 
 /**
  * Returns the same array if `peer` is not a voter or was already counted (see rules R1 and R6 in
- * docs/election.md).
+ * docs/internals/election.md).
  */
 export function addGrant(
   tally: readonly PeerId[],
@@ -115,7 +115,7 @@ interface Tally {
   readonly tally: readonly PeerId[];
 }
 
-/** A candidate cannot win until its own vote is on disk (see row 7 in docs/election.md). */
+/** A candidate cannot win until its own vote is on disk (see row 7 in docs/internals/election.md). */
 export function hasQuorum({ settings, config, tally }: Tally): boolean {
   return tally.length >= quorumOf(settings, config) && tally.includes(settings.peerId);
 }

@@ -100,7 +100,7 @@ export function broadcastToAll(draft: Draft, message: Message): void {
   for (const learner of draft.s.learners) send(draft, learner, message);
 }
 
-/** Also schedules the next round (see row 23 in docs/election.md). */
+/** Also schedules the next round (see row 23 in docs/internals/election.md). */
 export function sendHeartbeatRound(draft: Draft): void {
   const { s, now } = draft;
   s.seq++;
@@ -123,7 +123,7 @@ export function sendHeartbeat(draft: Draft, plain: Heartbeat): void {
 
 /**
  * Requests a write of the vote record, and returns the write's sequence number. The messages in
- * `then` are sent only after the record is on disk (see rule R2 in docs/election.md).
+ * `then` are sent only after the record is on disk (see rule R2 in docs/internals/election.md).
  */
 export function persist(draft: Draft, then: readonly Outgoing[] = []): number {
   const { s } = draft;

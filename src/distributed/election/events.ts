@@ -9,7 +9,7 @@ import type { Message, Outgoing } from "./wire.ts";
 export type Event =
   /**
    * The first event after each start. It carries the vote record read from disk (see rows 1, 2 in
-   * docs/election.md).
+   * docs/internals/election.md).
    */
   | { readonly kind: "boot"; readonly disk: RecordRead }
   /**
@@ -39,18 +39,18 @@ export type Event =
     readonly why: string;
   }
   /**
-   * `peer` has exited (see row 27 in docs/election.md). Ignored unless the option `downDetector` is
+   * `peer` has exited (see row 27 in docs/internals/election.md). Ignored unless the option `downDetector` is
    * set.
    */
   | { readonly kind: "peer_down"; readonly peer: PeerId }
   /**
    * The cluster's name registry lists a tracker for `epoch`. A tracker of an older epoch then steps
-   * down (see row 28 in docs/election.md).
+   * down (see row 28 in docs/internals/election.md).
    */
   | { readonly kind: "registry_epoch"; readonly epoch: number }
   /**
    * `peer` has connected or disconnected, so the lag that it reported no longer applies (see row 34
-   * in docs/election.md).
+   * in docs/internals/election.md).
    */
   | { readonly kind: "peer_changed"; readonly peer: PeerId }
   /** Replaces the list of peers outside the voter set that receive heartbeats. */
@@ -75,7 +75,7 @@ export type Event =
     readonly voters: readonly PeerId[];
     /**
      * A new, unique ID that isolates the forced voter set from the old voters: votes count only
-     * between peers with the same generation ID (see rule R11 in docs/election.md). The ID is
+     * between peers with the same generation ID (see rule R11 in docs/internals/election.md). The ID is
      * required if a quorum of the old voters may still have their vote records. The peer ignores
      * the event unless this ID is newer than its own.
      */
@@ -88,12 +88,12 @@ export type Event =
   | { readonly kind: "lag"; readonly ms: number }
   /**
    * The host is handling other messages, behind which the tracker's timer may be waiting (see row 35
-   * in docs/election.md).
+   * in docs/internals/election.md).
    */
   | { readonly kind: "busy" }
   /**
    * The peer's clock may have stopped for `ms`, such as during system sleep. The host must deliver
-   * this event before any other event after the sleep (see rule R10 in docs/election.md).
+   * this event before any other event after the sleep (see rule R10 in docs/internals/election.md).
    */
   | { readonly kind: "slept"; readonly ms: number }
   /**
@@ -101,10 +101,10 @@ export type Event =
    * tracker resigns.
    */
   | { readonly kind: "campaign" }
-  /** Makes a tracker resign (see row 25 in docs/election.md). Other peers ignore this event. */
+  /** Makes a tracker resign (see row 25 in docs/internals/election.md). Other peers ignore this event. */
   | { readonly kind: "resign" }
   /**
-   * The peer stops gracefully (see row 25 in docs/election.md). It then ignores all events except
+   * The peer stops gracefully (see row 25 in docs/internals/election.md). It then ignores all events except
    * `boot`.
    */
   | { readonly kind: "stop" };

@@ -53,7 +53,7 @@ export function suspectsTrackerAt({ settings, role, tracker, lastHeard, lag }: S
 /**
  * Returns whether the current tracker's lease may still be valid, as far as this peer knows. While
  * it may be, the peer denies vote requests for a higher epoch and stays in its own epoch. Raft
- * calls this leader stickiness (see row 9 in docs/election.md).
+ * calls this leader stickiness (see row 9 in docs/internals/election.md).
  */
 export function inLease(state: State, now: number): boolean {
   return state.role === "tracker" ? isServing(state, now) : isPromised(state, now);
@@ -108,7 +108,7 @@ export function sentAt(state: State, seq: number): number {
 
 /**
  * Returns the acknowledgement state after `from` has acknowledged heartbeat round `seq` (see row 22
- * in docs/election.md). An outdated reply or a reply from a non-voter changes nothing.
+ * in docs/internals/election.md). An outdated reply or a reply from a non-voter changes nothing.
  */
 export function addAck(state: State, from: PeerId, seq: number): Acks {
   const { acks, ackBase, sent } = state;

@@ -19,7 +19,7 @@ export interface DurableRecord {
 
 /**
  * The record must be written before a new peer first starts, because a peer that starts without a
- * record treats it as lost and cannot vote (see row 2 in docs/election.md).
+ * record treats it as lost and cannot vote (see row 2 in docs/internals/election.md).
  */
 export function firstRecord(electorate: readonly PeerId[]): DurableRecord {
   return { epoch: 0, votedFor: undefined, config: firstConfig([...electorate]), incarnation: 0 };

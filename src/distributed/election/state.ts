@@ -28,7 +28,7 @@ export interface State {
   readonly epoch: number;
   /**
    * The candidate that the peer voted for in `epoch`. Only a higher epoch clears the vote (see rule
-   * R5 in docs/election.md).
+   * R5 in docs/internals/election.md).
    */
   readonly votedFor: PeerId | undefined;
   /** The voter set that the peer currently uses. */
@@ -40,7 +40,7 @@ export interface State {
   readonly incarnation: number;
   /**
    * Whether the vote record was lost. The peer's earlier votes are then unknown, so it must not
-   * vote under this ID again (see row 2 in docs/election.md).
+   * vote under this ID again (see row 2 in docs/internals/election.md).
    */
   readonly lost: boolean;
 

@@ -145,7 +145,7 @@ function onMessage(draft: Draft, from: PeerId, message: Message): void {
 }
 
 /**
- * Adopts and persists the higher epoch that a reply revealed (see row 17 in docs/election.md). A
+ * Adopts and persists the higher epoch that a reply revealed (see row 17 in docs/internals/election.md). A
  * learner ignores such replies, and takes its epoch from the tracker.
  */
 function onHigherEpoch(draft: Draft, epoch: number): void {
@@ -183,7 +183,7 @@ function onEarlyTimer(draft: Draft): void {
 
 /**
  * Handles a finished write. Resumes the actions that waited for the disk: counting the peer's own
- * vote (see row 8 in docs/election.md), counting its stored voter set, and acknowledging a
+ * vote (see row 8 in docs/internals/election.md), counting its stored voter set, and acknowledging a
  * heartbeat.
  */
 function onPersisted(draft: Draft, write: number): void {
@@ -196,7 +196,7 @@ function onPersisted(draft: Draft, write: number): void {
   sendDeferredAck(draft);
 }
 
-/** A tracker resigns first (see row 25 in docs/election.md). */
+/** A tracker resigns first (see row 25 in docs/internals/election.md). */
 function onStop(draft: Draft): void {
   resign(draft);
   halt(draft);

@@ -8,19 +8,19 @@ export type Role = "learner" | "follower" | "precandidate" | "candidate" | "trac
 
 /** Why a candidate or tracker stepped down. */
 export type StepDownReason =
-  /** A higher epoch exists (see rows 10, 17, 18, 20, 28 in docs/election.md). */
+  /** A higher epoch exists (see rows 10, 17, 18, 20, 28 in docs/internals/election.md). */
   | "higher_epoch"
-  /** The round ended without quorum (see row 3 in docs/election.md). */
+  /** The round ended without quorum (see row 3 in docs/internals/election.md). */
   | "timeout"
-  /** Another peer is already the tracker of this epoch (see row 18 in docs/election.md). */
+  /** Another peer is already the tracker of this epoch (see row 18 in docs/internals/election.md). */
   | "tracker_found"
-  /** A quorum no longer responds to the tracker (see row 24 in docs/election.md). */
+  /** A quorum no longer responds to the tracker (see row 24 in docs/internals/election.md). */
   | "lease_lost"
-  /** The tracker was asked to resign, or is stopping (see row 25 in docs/election.md). */
+  /** The tracker was asked to resign, or is stopping (see row 25 in docs/internals/election.md). */
   | "resign"
   /**
    * Two trackers share one epoch, and the tracker with the larger URI steps down (see row 20 in
-   * docs/election.md).
+   * docs/internals/election.md).
    */
   | "violation"
   /** The voter set changed during the peer's candidacy. */
@@ -93,7 +93,7 @@ export interface ElectionSteps {
    * A peer stops collecting pre-votes, so that a rival with a higher priority can win. `to` names
    * the rival.
    *
-   * @see row 5 in docs/election.md
+   * @see row 5 in docs/internals/election.md
    */
   "election.yield": InEpoch & {
     /** The rival, which has a smaller URI. */
@@ -107,7 +107,7 @@ export interface ElectionSteps {
   /**
    * A peer votes for `candidate`. `again` is true if it repeats an earlier vote.
    *
-   * @see row 12 in docs/election.md
+   * @see row 12 in docs/internals/election.md
    */
   "election.grant": InEpoch & {
     /** The peer that asked for the vote. */
@@ -129,7 +129,7 @@ export interface ElectionSteps {
   /**
    * A candidate withdraws and votes for a rival with a higher priority. `to` names the rival.
    *
-   * @see rule R4 in docs/election.md
+   * @see rule R4 in docs/internals/election.md
    */
   "election.cede": InEpoch & {
     /** The rival, which has a smaller URI. An `election.grant` follows. */
@@ -325,7 +325,7 @@ export interface ElectionSteps {
    * A peer joined a newer generation of elections. Creating a network or forcing its voter set
    * starts a generation.
    *
-   * @see rule R11 in docs/election.md
+   * @see rule R11 in docs/internals/election.md
    */
   "election.generation": InEpoch & {
     /** The ID of the generation. */

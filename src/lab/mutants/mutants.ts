@@ -163,7 +163,7 @@ const repairKeepsGeneration: Mutant = {
   model: { repairs: 1, invariants: ["I1"] },
 };
 
-/** The protocol requires a longer wait (rows 29 to 31 of the table in docs/election.md). */
+/** The protocol requires a longer wait (rows 29 to 31 of the table in docs/internals/election.md). */
 const noPatience: Mutant = {
   name: "no-patience",
   says: "a peer starts the next election round while votes are still being written to slow disks",
@@ -259,7 +259,7 @@ const leaseOutlastsSleep: Mutant = {
   model: { sleeps: 1 },
 };
 
-/** Breaks row 35 of the table in docs/election.md: the followers may not receive the repetition. */
+/** Breaks row 35 of the table in docs/internals/election.md: the followers may not receive the repetition. */
 const repeatExtendsLease: Mutant = {
   name: "repeat-extends-lease",
   says: "a busy tracker extends its lease when it repeats a heartbeat, without waiting for replies",

@@ -10,7 +10,7 @@ import type {
 
 /**
  * Starts a cluster in deterministic simulation. Threads, network links and disks are simulated, and
- * time is virtual. The same seed always produces the same run. See docs/simulation.md.
+ * time is virtual. The same seed always produces the same run. See docs/reference/simulation.md.
  *
  * @throws InvalidOptionError if an option is invalid.
  *

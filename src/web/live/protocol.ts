@@ -8,7 +8,7 @@ import type { PeerView } from "../../p2p/cluster/api.ts";
  */
 export const BIG_SAMPLE_NAME = "very_big.txt";
 
-/** An event of a running cluster, as the web UI receives it. docs/events.md lists the kinds. */
+/** An event of a running cluster, as the web UI receives it. docs/reference/events.md lists the kinds. */
 export interface LiveEvent {
   readonly kind: string;
   /** Milliseconds since the cluster started. */

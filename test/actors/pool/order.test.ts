@@ -1,4 +1,4 @@
-// The bound on the order of a pool's tasks, which `docs/semantics.md` states.
+// The bound on the order of a pool's tasks, which `docs/reference/semantics.md` states.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

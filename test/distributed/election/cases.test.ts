@@ -6,7 +6,7 @@ import { root } from "../../root.ts";
 
 /**
  * The election cases. The number at the start of a test title is a position in this list, counting
- * from 1. It is not a row of the table in docs/election.md.
+ * from 1. It is not a row of the table in docs/internals/election.md.
  */
 const CASES: readonly string[] = [
   "starts as a follower and is silent",

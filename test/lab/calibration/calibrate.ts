@@ -1,5 +1,5 @@
 // The calibration checks that the members of a run experience the faults that its scenario states.
-// It never reads the lab's records of its faults. See "Calibrate the faults" in docs/testing.md.
+// It never reads the lab's records of its faults. See "Calibrate the faults" in docs/internals/testing.md.
 
 import { test } from "node:test";
 import { calibrateBandwidth, calibrateProgram } from "./bandwidth.ts";

@@ -1,5 +1,5 @@
 // What the manual says that a list of faults does. The model uses no code of the lab. Its sources
-// are docs/scenarios.md and docs/faults.md.
+// are docs/reference/scenarios.md and docs/reference/faults.md.
 
 import { type Fault, SLOT_MS, type Subject, UNTIL_MS } from "./draw.ts";
 import { MEMBERS, SHARING_MEMBERS } from "./probe.ts";

@@ -12,7 +12,7 @@ import { type Draft, emit, persist, setDeadline } from "../draft.ts";
 /**
  * Restores the state from the vote record and persists a new incarnation number. A peer whose
  * record is missing or unreadable becomes a learner, because its earlier votes are unknown (see
- * rows 1, 2 in docs/election.md).
+ * rows 1, 2 in docs/internals/election.md).
  */
 export function onBoot(draft: Draft, disk: RecordRead): void {
   const { s, now } = draft;

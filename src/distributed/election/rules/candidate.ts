@@ -9,7 +9,7 @@ import { broadcast, type Draft, emit, persist, setDeadline } from "../draft.ts";
 import type { VoteReply } from "../wire.ts";
 
 /**
- * Becomes a candidate for the next epoch and requests votes (see row 7 in docs/election.md). The
+ * Becomes a candidate for the next epoch and requests votes (see row 7 in docs/internals/election.md). The
  * requests are sent while the candidate's vote for itself is still being written to disk. That is
  * safe, because a request promises nothing, and the candidate cannot win until the write has
  * finished.
@@ -28,14 +28,14 @@ export function startCandidacy(draft: Draft): void {
   broadcast(draft, vote(s));
 }
 
-/** The vote counts only once it is on disk (see row 8 in docs/election.md). */
+/** The vote counts only once it is on disk (see row 8 in docs/internals/election.md). */
 export function countOwnVote(draft: Draft): void {
   const { s } = draft;
   if (s.role === "candidate" && s.durable >= s.voteWrite) countVote(draft, s.settings.peerId);
 }
 
 /**
- * Handles a vote reply (see row 16 in docs/election.md). A granted vote counts only while the peer
+ * Handles a vote reply (see row 16 in docs/internals/election.md). A granted vote counts only while the peer
  * is still a candidate in the same epoch (rule R6). The caller has already handled replies with a
  * higher epoch.
  */
@@ -49,7 +49,7 @@ export function onVoteReply(draft: Draft, from: PeerId, message: VoteReply): voi
   if (recordLateVote(draft)) setDeadline(draft, draft.now);
 }
 
-/** The deciding vote makes the peer the tracker in the same step (rule R7 in docs/election.md). */
+/** The deciding vote makes the peer the tracker in the same step (rule R7 in docs/internals/election.md). */
 function countVote(draft: Draft, from: PeerId): void {
   if (countGrant(draft, from) && hasQuorum(draft.s)) becomeTracker(draft);
 }

@@ -1,5 +1,5 @@
 // Handles voter sets that were replaced by force. Each forced replacement starts a new generation
-// of voter sets (see rule R11 in docs/election.md).
+// of voter sets (see rule R11 in docs/internals/election.md).
 //
 // A forced voter set need not share a voter with the old set, so both sets may elect a tracker. A
 // generation starts with one voter set on one machine, and no vote counts in another generation.

@@ -21,7 +21,7 @@ const MAX_DEFERRALS = 2;
 
 /**
  * Becomes a pre-candidate and asks all voters whether they would vote for this peer (see row 3 in
- * docs/election.md). The epoch does not change, and nothing is written to disk.
+ * docs/internals/election.md). The epoch does not change, and nothing is written to disk.
  */
 export function startPreVote(draft: Draft, why: ForgetReason): void {
   const { s, now, rnd } = draft;
@@ -49,7 +49,7 @@ function becomePreCandidate(draft: Draft, grants: readonly PeerId[] = []): void 
   emit(draft, { kind: "prevote", epoch: s.epoch + 1, fails: s.fails });
 }
 
-/** Unlike a vote, a pre-vote can be granted to several peers (rows 4, 6 in docs/election.md). */
+/** Unlike a vote, a pre-vote can be granted to several peers (rows 4, 6 in docs/internals/election.md). */
 function findPreVoteDenial(
   state: State,
   from: PeerId,
@@ -65,7 +65,7 @@ function findPreVoteDenial(
 
 /**
  * Returns whether this peer must abandon its own pre-vote round, because the rival `from` is also
- * asking for pre-votes and has the smaller URI (see row 5 in docs/election.md). This breaks ties
+ * asking for pre-votes and has the smaller URI (see row 5 in docs/internals/election.md). This breaks ties
  * before real votes are cast.
  */
 function mustYield(state: State, from: PeerId, message: PreVote): boolean {
@@ -74,7 +74,7 @@ function mustYield(state: State, from: PeerId, message: PreVote): boolean {
     message.epoch > state.epoch && precedes(message.uri, from, uri, peerId);
 }
 
-/** A grant may postpone or end the peer's own round (see rows 4 to 6 in docs/election.md). */
+/** A grant may postpone or end the peer's own round (see rows 4 to 6 in docs/internals/election.md). */
 export function onPreVote(draft: Draft, from: PeerId, message: PreVote): void {
   const { s, now, rnd } = draft;
   const { epoch } = message;
@@ -107,7 +107,7 @@ function postponeOwnPreVote(draft: Draft): void {
 
 /**
  * Counts a granted pre-vote, and becomes a candidate on reaching a quorum (see row 7 in
- * docs/election.md). The caller has already handled replies with a higher epoch.
+ * docs/internals/election.md). The caller has already handled replies with a higher epoch.
  */
 export function onPreVoteReply(draft: Draft, from: PeerId, message: PreVoteReply): void {
   const { s, now } = draft;

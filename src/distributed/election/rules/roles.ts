@@ -12,7 +12,7 @@ export function followerDeadline({ s, now, rnd }: Draft): number {
 
 /**
  * Turns a pre-candidate, candidate or tracker into a follower that has no tracker. The peer's
- * stored vote is kept (see rule R5 in docs/election.md). If the peer voted for itself, it can no
+ * stored vote is kept (see rule R5 in docs/internals/election.md). If the peer voted for itself, it can no
  * longer give that vote to another candidate. A former tracker waits a full election timeout before
  * it starts an election (row 24).
  */
@@ -47,7 +47,7 @@ function clearTrackerState(draft: Draft): void {
 
 /**
  * Moves to a higher epoch as a follower with no vote and no tracker (see rows 10, 17, 18, 20, 28 in
- * docs/election.md). The election deadline is not reset. The caller must persist the new epoch.
+ * docs/internals/election.md). The election deadline is not reset. The caller must persist the new epoch.
  */
 export function adoptEpoch(draft: Draft, epoch: number, why: AdoptReason): void {
   const { s } = draft;

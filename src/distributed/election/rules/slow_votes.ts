@@ -1,5 +1,5 @@
 // Extends election rounds when votes are slow, such as on a slow disk. Otherwise, every round would
-// time out before its votes arrive (see rows 29 to 31 in docs/election.md).
+// time out before its votes arrive (see rows 29 to 31 in docs/internals/election.md).
 
 import type { Draft } from "../draft.ts";
 import type { State } from "../state.ts";

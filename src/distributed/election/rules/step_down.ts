@@ -1,5 +1,5 @@
 // Decides when a tracker without a lease steps down (see "When a tracker steps down" in
-// docs/election.md). These rules never extend the lease.
+// docs/internals/election.md). These rules never extend the lease.
 
 import { isVoter, quorumOf } from "../config.ts";
 import type { Draft } from "../draft.ts";

@@ -44,7 +44,7 @@ export function onTrackerGone(draft: Draft, why: ForgetReason): void {
 /**
  * Returns the other voters in the order in which they campaign if the tracker fails. The order
  * starts after the tracker's position in the voter set and wraps around (see row 26 in
- * docs/election.md).
+ * docs/internals/election.md).
  */
 export function successorsOf(
   { tracker, config: { voters } }: Pick<State, "tracker" | "config">,

@@ -19,7 +19,7 @@ import type { HeartbeatReply } from "../wire.ts";
 
 /**
  * Becomes the tracker and sends the first heartbeats in the same step (see row 16 and rule R7 in
- * docs/election.md). The tracker's name is registered afterwards, and leadership does not depend on
+ * docs/internals/election.md). The tracker's name is registered afterwards, and leadership does not depend on
  * that registration.
  */
 export function becomeTracker(draft: Draft): void {
@@ -46,7 +46,7 @@ export function becomeTracker(draft: Draft): void {
   draft.effects.push({ kind: "register", epoch: s.epoch });
 }
 
-/** Sends the next heartbeat, or steps down (see rows 23, 24, 36 in docs/election.md). */
+/** Sends the next heartbeat, or steps down (see rows 23, 24, 36 in docs/internals/election.md). */
 export function onHeartbeatTick(draft: Draft): void {
   const { s, now } = draft;
   if (now < stepDownAt(s)) {
@@ -62,7 +62,7 @@ export function onHeartbeatTick(draft: Draft): void {
 }
 
 /**
- * Records a heartbeat acknowledgement, which may extend the lease (see row 22 in docs/election.md).
+ * Records a heartbeat acknowledgement, which may extend the lease (see row 22 in docs/internals/election.md).
  * The caller has already handled replies with a higher epoch.
  */
 export function onHeartbeatReply(draft: Draft, from: PeerId, message: HeartbeatReply): void {
@@ -89,7 +89,7 @@ function emitLeaseGained(draft: Draft): void {
 
 /**
  * Discards the tracker's lease after system sleep, because followers may have elected another
- * tracker while its clock was stopped (see rule R10 in docs/election.md). The tracker does not step
+ * tracker while its clock was stopped (see rule R10 in docs/internals/election.md). The tracker does not step
  * down yet, because a change of the wall clock looks the same as sleep. It sends heartbeats to
  * regain the lease.
  */
@@ -106,7 +106,7 @@ export function onSlept(draft: Draft, ms: number): void {
   sendHeartbeatRound(draft);
 }
 
-/** The lease ends before the resignation is sent (see row 25 in docs/election.md). */
+/** The lease ends before the resignation is sent (see row 25 in docs/internals/election.md). */
 export function resign(draft: Draft): void {
   const { s } = draft;
   if (s.role !== "tracker") return;
@@ -117,7 +117,7 @@ export function resign(draft: Draft): void {
 
 /**
  * Steps down if the registry has a tracker of a higher epoch, which proves that another peer has
- * won a later election (see row 28 in docs/election.md).
+ * won a later election (see row 28 in docs/internals/election.md).
  */
 export function onRegistryEpoch(draft: Draft, epoch: number): void {
   if (draft.s.role !== "tracker" || epoch <= draft.s.epoch) return;

@@ -37,7 +37,7 @@ function findEarlyDenial(
 }
 
 /**
- * Decides a vote request whose epoch equals `state.epoch` (see rows 12 to 15 in docs/election.md).
+ * Decides a vote request whose epoch equals `state.epoch` (see rows 12 to 15 in docs/internals/election.md).
  * A peer votes once per epoch (rule R3), except that a candidate may transfer its own vote (rule
  * R4).
  */
@@ -64,7 +64,7 @@ function decideVote(
 /**
  * Returns whether the peer may transfer its own vote to `from`. The peer must still be a candidate
  * in this epoch without a quorum, and `from` must have priority by URI (see rule R4 in
- * docs/election.md).
+ * docs/internals/election.md).
  */
 function mayCede(state: State, from: PeerId, message: Vote): boolean {
   const { settings, role, votedFor, epoch } = state;
@@ -72,7 +72,7 @@ function mayCede(state: State, from: PeerId, message: Vote): boolean {
     !hasQuorum(state) && precedes(message.uri, from, settings.uri, settings.peerId);
 }
 
-/** See rows 9 to 15 in docs/election.md. */
+/** See rows 9 to 15 in docs/internals/election.md. */
 export function onVote(draft: Draft, from: PeerId, message: Vote): void {
   const { s, now } = draft;
   const refused = findEarlyDenial(s, from, message, now);
@@ -95,7 +95,7 @@ export function onVote(draft: Draft, from: PeerId, message: Vote): void {
 }
 
 /**
- * Votes for `from`, and replies once the vote is on disk (see rows 13, 14 in docs/election.md). The
+ * Votes for `from`, and replies once the vote is on disk (see rows 13, 14 in docs/internals/election.md). The
  * peer first ends any candidacy of its own, so that a transferred vote cannot count twice (rule R4
  * and invariant I4).
  */
@@ -113,7 +113,7 @@ function grant(draft: Draft, from: PeerId): void {
 
 /**
  * Repeats a granted vote, because the first reply may have been lost (see row 12 in
- * docs/election.md). Does nothing while the vote is being written, because the first reply is still
+ * docs/internals/election.md). Does nothing while the vote is being written, because the first reply is still
  * to be sent.
  */
 function regrant(draft: Draft, from: PeerId): void {

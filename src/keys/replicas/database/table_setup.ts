@@ -118,7 +118,7 @@ export class TableSetup {
       if (classifyFailure(error) !== "denied") throw error;
       throw new Error(
         "the function troupe_save is missing, and this role cannot create it. As an administrator, " +
-          'run the SQL under "Format 1" and "Additions" in docs/postgres_tables.md',
+          'run the SQL under "Format 1" and "Additions" in docs/reference/postgres_tables.md',
       );
     });
   }
@@ -161,7 +161,7 @@ export class TableSetup {
       "entries, jobs, send and idempotencyKey need tables that are missing, not granted, or hidden by " +
         "row-level security, which needs policies for all four commands. " +
         'As an administrator, run the SQL under "Additions" in ' +
-        `docs/postgres_tables.md, and then: ${this.#schema.qualify(grants)}`,
+        `docs/reference/postgres_tables.md, and then: ${this.#schema.qualify(grants)}`,
       { code: "P0001" },
     );
   };

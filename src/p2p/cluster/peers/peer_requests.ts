@@ -1,5 +1,5 @@
 // The table of `PeerHandle` methods. It is the source for option checks, timeouts, both ends of the
-// control socket, and the table in docs/cli.md.
+// control socket, and the table in docs/reference/cli.md.
 
 import type { ParamType, ParamTypes } from "../../../actors/control/params.ts";
 import type { FolderOptions, PeerHandle } from "../api.ts";

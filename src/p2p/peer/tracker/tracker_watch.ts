@@ -8,7 +8,7 @@ export const NEVER_ANSWERED_METHODS: readonly string[] = ["outlive", "subscribe"
 
 /**
  * Detects immediately that the current tracker has exited, so that an election can start without
- * waiting for a timeout (docs/election.md, row 27).
+ * waiting for a timeout (docs/internals/election.md, row 27).
  *
  * This class sends the tracker a request that is never answered. The request fails as soon as the
  * tracker's message port closes, which happens only after its thread has stopped. An actor monitor

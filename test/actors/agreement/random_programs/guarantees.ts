@@ -1,4 +1,4 @@
-// The guarantees of docs/semantics.md, as checks of a history. Each check yields its violations.
+// The guarantees of docs/reference/semantics.md, as checks of a history. Each check yields its violations.
 
 import type { History } from "./history.ts";
 import type { Recorded } from "./journal.ts";

@@ -1,4 +1,4 @@
-// Checks the guarantees of docs/semantics.md in random programs with blocked threads, slow cleanup
+// Checks the guarantees of docs/reference/semantics.md in random programs with blocked threads, slow cleanup
 // and every way to exit. TROUPE_SEEDS, such as 1-30, replaces the seeds.
 
 import process from "node:process";

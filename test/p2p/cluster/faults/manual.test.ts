@@ -1,4 +1,4 @@
-// The differences between a cluster's faults and a system's faults, as docs/faults.md lists them.
+// The differences between a cluster's faults and a system's faults, as docs/reference/faults.md lists them.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

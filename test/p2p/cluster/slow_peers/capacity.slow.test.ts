@@ -1,4 +1,4 @@
-// Checks the capacity that docs/raft.md states under "Slow peers". `TROUPE_SEEDS=1-500` selects
+// Checks the capacity that docs/reference/raft.md states under "Slow peers". `TROUPE_SEEDS=1-500` selects
 // other seeds.
 
 import assert from "node:assert/strict";

@@ -187,7 +187,7 @@ export class LiveSource implements Source {
 
   /**
    * Calls a method of the cluster's control socket and returns the result. Rejects with the
-   * server's error message and `code`. See docs/control_socket.md for the methods.
+   * server's error message and `code`. See docs/reference/control_socket.md for the methods.
    */
   async ask(method: string, params: Readonly<Record<string, unknown>> = {}): Promise<unknown> {
     const body = JSON.stringify({ method, params });
