@@ -196,8 +196,12 @@ export const METRICS: readonly Metric[] = [
   defineMetric(
     "downloads.failed",
     "count",
-    "failed or unfinished downloads",
-    perClusterRun(({ downloads }) => downloads.failed),
+    "failed downloads",
+    ({ downloads: { failed, unfinished = 0 }, system }) => {
+      if (system !== undefined) return NO_SAMPLES;
+      // The saved count includes the unfinished downloads, which could still fail.
+      return unfinished > 0 ? { values: [], unfinished: [failed - unfinished] } : finished(failed);
+    },
   ),
   defineMetric("download.time", "ms", "time from the request of a download until it completes"),
   defineMetric("search.time", "ms", "time from the start of a search until its result"),
