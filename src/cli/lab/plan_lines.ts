@@ -1,5 +1,6 @@
 // Formats a schedule for `--dry-run`.
 
+import { printable } from "../../actors/util/text.ts";
 import type { PlannedFault, PlannedWork, Schedule, Span, Trigger } from "../../lab/scenario/mod.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 
@@ -26,7 +27,7 @@ export function planLines(schedule: Schedule): string[] {
           : `${stat} ${op} ${written}`
       ).join(", ")
     }`,
-  ];
+  ].map(printable);
 }
 
 function faultText({ when, verb, who, for: duration, with: details }: PlannedFault): string {

@@ -106,7 +106,7 @@ function checkLines(
   const room = Math.max(...counts.map((count) => count.length));
   const rows = [
     ...checks.map((one, i) => ({
-      check: one.label ?? one.check,
+      check: printable(one.label ?? one.check),
       verdict: verdictOfCounts(one),
       notes: [counts[i]!.padStart(room), ...listCheckMessages(one)],
     })),
