@@ -54,7 +54,6 @@ export function voterCandidacy(
       }, {
         // In a simulation, the member's thread stands for the whole machine.
         placement: isSimulated ? "local" : "thread",
-        link: "with_parent",
       });
       return voter.as<CandidateProtocol>();
     },
@@ -92,7 +91,7 @@ export function storeCandidacy(
         // Real processes may share a seed, so `ctx.random` could repeat another process's ID.
         newId: () => isSimulated ? `${ctx.self.id} ${ctx.random.hex(16)}` : randomUUID(),
       });
-      return ctx.spawn(campaigner, undefined, { link: "with_parent" });
+      return ctx.spawn(campaigner);
     },
   };
 }

@@ -80,7 +80,6 @@ export class Members {
     const { ref, ended } = await ctx.spawnMonitored(defineMember(spec, candidacy), undefined, {
       name: `${spec.name}/${machine}`,
       placement: setting.isSimulated && machine !== ANY_MACHINE ? "thread" : "local",
-      link: "with_parent",
       // The member only waits for its candidate to start, which has its own start timeout.
       startTimeout: Infinity,
     });
@@ -96,7 +95,6 @@ export class Members {
     const store: AnyRef = await ctx.spawn(memoryLeases, { hasLostData }, {
       name: memoryStoreName(this.#spec),
       placement: this.#setting.isSimulated ? "thread" : "local",
-      link: "with_parent",
     });
     ctx.monitor(store, () => this.#startLater(() => this.#startMemoryStore(true)));
   }

@@ -31,7 +31,6 @@ export function spawnKey(
     route: { key },
     handlerTimeoutMs: handlerTimeout,
     chain: [...callers, startLinkOf(label)],
-    link: "with_parent" as const,
     signal,
     ...options,
     ...(capacity !== Infinity && { mailbox: { capacity } }),
