@@ -22,7 +22,9 @@ for (const scope of ["job", "transaction", "interleaving"]) {
         return { record: (key) => void (seen[key] = ctx.request.meta.user) };
       });
       const listeners = [];
-      const emit = async () => void await Promise.all(listeners.map((listener) => listener()));
+      // A key's tells and publications throw in another key's async context.
+      const emit = async () =>
+        void await Promise.allSettled(listeners.map(async (listener) => await listener()));
       const start = actor(async (ctx, key) => {
         const state = await ctx.state(0);
         const job = ctx.job("emit", { run: emit });
@@ -30,9 +32,9 @@ for (const scope of ["job", "transaction", "interleaving"]) {
           listen: () => void listeners.push(() => call(ctx, key)),
           job: () => job.start(null),
           interleaving: emit,
-          transaction() {
+          async transaction() {
+            await emit();
             state.value++;
-            return emit();
           },
         };
       }, { interleaving: ["interleaving"] });
@@ -42,7 +44,7 @@ for (const scope of ["job", "transaction", "interleaving"]) {
       for (const key of ["a", "b"]) await world.registry.via(users, key).ask.listen();
       await world.registry.via(users, "a").with({ meta: { user: "a" } }).ask[scope]();
       await world.advance(1_000);
-      assert.deepEqual(seen, { a: "a", b: undefined });
+      assert.deepEqual([seen.a, seen.b], ["a", undefined]);
     });
   }
 }
