@@ -1,6 +1,7 @@
 // Implements `Io` with the real process: its streams, signals and child processes.
 
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -205,29 +206,18 @@ function exec(
 const OPEN_SUCCESS_MS = 2_000;
 
 /** Opens a file or URL in the default application; see `Io.open`. */
-function open(target: string): Promise<boolean> {
-  const { platform, env } = process;
-  // Without a display, xdg-open would start a text-mode browser.
-  const isHeadless = platform === "linux" && !env["DISPLAY"] && !env["WAYLAND_DISPLAY"];
-  if (isHeadless || env["CI"]) return Promise.resolve(false);
-  const [program, ...before] = openerOf(platform);
-  const child = spawn(program!, [...before, target], { stdio: "ignore", detached: true });
-  return new Promise((resolve) => {
-    // The opener may keep running until the user closes the application, so do not wait for its
-    // exit.
-    const timer = setTimeout(() => settle(true), OPEN_SUCCESS_MS);
-    const settle = (shown: boolean): void => {
-      clearTimeout(timer);
-      child.unref();
-      resolve(shown);
-    };
-    child.once("error", () => settle(false));
-    child.once("exit", (code) => settle(code === 0));
-  });
-}
-
-function openerOf(platform: string): string[] {
-  if (platform === "darwin") return ["open"];
-  if (platform === "win32") return ["rundll32", "url.dll,FileProtocolHandler"];
-  return ["xdg-open"];
+async function open(target: string): Promise<boolean> {
+  if (process.env["CI"]) return false;
+  try {
+    const opener = await (await import("open")).default(target);
+    // The opener may keep running until the user closes the application.
+    if (opener.exitCode === null) {
+      opener.ref();
+      await once(opener, "exit", { signal: AbortSignal.timeout(OPEN_SUCCESS_MS) }).catch(() => {});
+      opener.unref();
+    }
+    return (opener.exitCode ?? 0) === 0;
+  } catch {
+    return false;
+  }
 }

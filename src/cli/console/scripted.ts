@@ -1,15 +1,14 @@
 // The scripted console, which reads commands from a pipe and prints the results as text or JSON.
 
 import { createInterface } from "node:readline";
-import { Buffer } from "node:buffer";
-import { Transform } from "node:stream";
+import { PassThrough } from "node:stream";
 import type { Input } from "../io.ts";
 import { printable } from "../../actors/util/text.ts";
 import { isComment, runLine } from "./run_line.ts";
 import type { ConsoleSession } from "./session.ts";
 import type { CommandContext } from "../commands/command.ts";
 import { jsonLine } from "../text/json.ts";
-import { detectEncoding } from "../../actors/util/detect_encoding.ts";
+import { NOT_UTF8 } from "../../actors/util/utf8.ts";
 
 interface ScriptResult {
   /** The number of commands that failed. */
@@ -32,7 +31,7 @@ export async function runScript(
 ): Promise<ScriptResult> {
   // Return early, because iterating over an already closed readline interface never finishes.
   if (signal.aborted) return { failed: 0, quit: false, empty: false };
-  const text = input.pipe(createDecodingStream());
+  const text = input.pipe(new PassThrough());
   // Treat a read error as the end of the input, because `nohup` supplies an unreadable stdin.
   const endInput = (): void => void text.end();
   input.once("error", endInput);
@@ -42,7 +41,8 @@ export async function runScript(
   let failed = 0;
   let empty = true;
   try {
-    for await (const line of lines) {
+    for await (const read of lines) {
+      const line = read.replace(/^\ufeff/, "");
       if (signal.aborted) break;
       empty = false;
       if (isComment(line)) continue;
@@ -63,41 +63,20 @@ export async function runScript(
 }
 
 /**
- * Returns whether `line` was valid UTF-8, and prints an error if not. A line in a legacy code page
+ * Returns whether `line` was valid UTF-8, and prints an error if not. A line in another encoding
  * is rejected because its file names would be misread.
  */
 function checkUtf8(line: string, { printError }: ConsoleSession): boolean {
-  if (!line.includes("\ufffd")) return true;
+  if (!NOT_UTF8.test(line)) return true;
   printError(
-    `"${printable(line)}" is not valid UTF-8. The script may use a legacy encoding such ` +
-      "as Windows-1252 or GBK. Save it as UTF-8",
+    `"${printable(line)}" is not valid UTF-8. The script may use an encoding such ` +
+      "as UTF-16 or Windows-1252. Save it as UTF-8",
   );
   return false;
 }
 
 function unref(input: Input): void {
   if ("unref" in input && typeof input.unref === "function") input.unref();
-}
-
-/**
- * Returns a stream that converts its input to UTF-8, detecting the encoding from the first bytes.
- * PowerShell's `>` writes UTF-16.
- */
-function createDecodingStream(): Transform {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let first: Uint8Array = Buffer.alloc(0);
-  return new Transform({
-    transform(chunk: Uint8Array, _encoding, done) {
-      if (decoder !== undefined) return done(null, decoder.decode(chunk, { stream: true }));
-      first = Buffer.concat([first, chunk]);
-      if (first.length < 2) return done();
-      decoder = new TextDecoder(detectEncoding(first));
-      done(null, decoder.decode(first, { stream: true }));
-    },
-    flush(done) {
-      done(null, decoder === undefined ? first : decoder.decode());
-    },
-  });
 }
 
 interface ScriptOutput {

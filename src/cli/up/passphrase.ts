@@ -9,7 +9,7 @@ import { codeOf, UsageError } from "../errors.ts";
 import { type Io, isTerminal, type Output } from "../io.ts";
 import { resolveUserPath } from "../paths.ts";
 import { setVariable, type Shell, SHELL_NAMES, userShells, withVariable } from "../shell.ts";
-import { detectEncoding } from "../../actors/util/detect_encoding.ts";
+import { NOT_UTF8 } from "../../actors/util/utf8.ts";
 
 const PASSPHRASE_VARIABLE = "TROUPE_PASSPHRASE";
 
@@ -36,14 +36,12 @@ export async function readPassphraseFile(
   const bytes = await readFile(resolveUserPath(cwd, name)).catch((cause: unknown) => {
     throw new UsageError(`${file} cannot be read: ${codeOf(cause) ?? String(cause)}`, { cause });
   });
-  // Decode UTF-16, which PowerShell writes, and strip a byte order mark, so that the same text
-  // yields the same passphrase on every machine.
-  const [line = ""] = new TextDecoder(detectEncoding(bytes)).decode(bytes).split(/\r?\n/);
+  const [line = ""] = new TextDecoder().decode(bytes).split(/\r?\n/);
   const passphrase = line.trim();
   if (passphrase === "") {
     throw new UsageError(`${file} has an empty first line. Put the passphrase on that line.`);
   }
-  if (!passphrase.includes("\ufffd")) return passphrase;
+  if (!NOT_UTF8.test(passphrase)) return passphrase;
   throw new UsageError(`${file} is not valid UTF-8. Save the file as UTF-8.`);
 }
 

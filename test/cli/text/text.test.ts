@@ -64,6 +64,7 @@ describe("printable()", () => {
 describe("display width", () => {
   it("counts columns, not characters", () => {
     assert.equal(displayWidth("abc"), 3);
+    assert.equal(displayWidth("한국".normalize("NFD")), 4);
     assert.equal(displayWidth("報告"), 4);
     assert.equal(displayWidth("e\u0301"), 1);
     assert.equal(displayWidth("👩‍👩‍👧"), 2);

@@ -100,7 +100,7 @@ describe("troupe up with piped input", () => {
     assert.deepEqual([code, stdout], [0, "using peer-2\nusing peer-3\n"]);
   });
 
-  it("reads a UTF-16 script and rejects a legacy encoding", async () => {
+  it("reads a UTF-8 script with a byte order mark, and rejects other encodings", async () => {
     await using dir = await tempDir();
     const reads = async (...chunks: Uint8Array[]) => {
       const { stdout, stderr } = await run(["up", "-q"], {
@@ -109,15 +109,16 @@ describe("troupe up with piped input", () => {
       });
       return stdout + stderr;
     };
-    const utf16 = Buffer.from("\ufeffuse 2\r\nsearch Café\r\n", "utf16le");
-    const found = 'using peer-2\nNothing matches "Café"\n';
+    const script = "\ufeffuse 2\r\nsearch Café\r\n";
+    const utf8 = Buffer.from(script);
     assert.equal(
-      await reads(utf16.subarray(0, 1), utf16.subarray(1, 33), utf16.subarray(33)),
-      found,
+      await reads(utf8.subarray(0, 1), utf8.subarray(1, -3), utf8.subarray(-3)),
+      'using peer-2\nNothing matches "Café"\n',
     );
-    assert.equal(await reads(utf16.subarray(2)), found);
+    const utf16 = await reads(Buffer.from(script.slice(1), "utf16le"));
+    assert.match(utf16, /^.*is not valid UTF-8\. .* Save it as UTF-8/);
     const old = await reads(Buffer.from("use 2\nsearch Café\n", "latin1"));
-    assert.match(old, /^using peer-2\n.*is not valid UTF-8\. .* legacy encoding/);
+    assert.match(old, /^using peer-2\n.*is not valid UTF-8\. .* Save it as UTF-8/);
   });
 
   it("downloads a nested file by its base name if that name is unique", async () => {

@@ -46,9 +46,8 @@ test("patterns in a subfolder's rules file apply below it as in Git, and overrid
   ]);
 });
 
-test("a rules file has the same effect in any supported encoding and with any line endings", async () => {
+test("a rules file has the same effect with a byte order mark and with any line endings", async () => {
   const text = "geheim\n# für mich\n\nprivé.txt  \n";
-  const utf16 = Buffer.from(`\ufeff${text}`, "utf16le");
   const saved = [
     text,
     `\ufeff${text}`,
@@ -56,8 +55,7 @@ test("a rules file has the same effect in any supported encoding and with any li
     text.replaceAll("\n", "\r"),
     text.normalize("NFD"),
     text.trimEnd(),
-    utf16,
-    Buffer.from(utf16).swap16(),
+    `\ufeff*.log\r\n\ufeff${text}`,
   ];
   for (const each of saved) {
     for (const folder of ["", "d/"]) {
@@ -76,6 +74,17 @@ test("a folder whose rules file cannot be decoded is not shared, and the reason 
     '"d": the line "priv\ufffd" of its .troupeignore is not UTF-8: save the file as UTF-8',
   ]);
   await assert.rejects(left({ "": latin }, ["a"]), /cannot be shared: the line .* is not UTF-8/);
+});
+
+test("a folder is not shared if any rule of its rules file is UTF-16", async () => {
+  const utf16 = Buffer.from("\ufeff*.log\r\n", "utf16le");
+  const appended = (first: string | Buffer, second: string | Buffer) =>
+    Buffer.concat([Buffer.from(first), Buffer.from(second)]);
+  for (const rules of [utf16, appended(utf16, "secret\n"), appended("secret\n", utf16)]) {
+    const [shared, reason, ...rest] = await left({ "d/": rules }, ["a", "d/secret", "d/b.log"]);
+    assert.deepEqual([shared, rest], ["a", []]);
+    assert.match(reason!, /\.troupeignore is not UTF-8: save the file as UTF-8$/);
+  }
 });
 
 test("a rules file cannot include a name that the ignore option excludes", async () => {
