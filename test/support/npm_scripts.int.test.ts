@@ -18,7 +18,7 @@ async function createClone(): Promise<TempDir> {
 
 /** npm creates the folder of each package before it unpacks any of them. */
 function beginInstall(clone: TempDir): void {
-  mkdirSync(join(clone.path, "node_modules", "esbuild"), { recursive: true });
+  mkdirSync(join(clone.path, "node_modules", "oxc-transform"), { recursive: true });
 }
 
 function run(clone: TempDir, command: string) {

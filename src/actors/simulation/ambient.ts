@@ -46,8 +46,8 @@ export interface PlatformHooks {
    * evaluates a fresh copy of the bundle.
    */
   bundle(url: string): Promise<() => Promise<ModuleExports>>;
-  /** Replaces the bundle locations in `text` with the corresponding source locations. */
-  mapToSources(text: string): string;
+  /** Returns whether `bundle` accepts `url`. All threads share any other module. */
+  canBundle(url: string): boolean;
   /** Notifies `observer` of the linearizability checks in `test`, and of their operations. */
   observing<T>(observer: HistoryObserver, test: () => T): T;
 }

@@ -54,7 +54,7 @@ export interface SimulationOptions
   /**
    * Whether each simulated thread evaluates its own copy of the modules that are passed to
    * `fromModule`, as a real thread does. A crash then loses module-level state. Supported only by
-   * `simulate`, `everySeed` and `everyCrash`. Default: `false`.
+   * `simulate`, `everySeed` and `everyCrash`, where the default is `true`.
    */
   readonly freshModules?: boolean;
   /** Called with one line of text for every event. The lines are identical on Node and Deno. */

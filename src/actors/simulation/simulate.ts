@@ -55,11 +55,10 @@ export interface TestWorld extends AsyncDisposable {
   /**
    * Imports a fresh copy of a module and its dependencies, except troupe itself, and returns the
    * module's exports. Module-level state, such as a pool of random bytes, is then not shared with
-   * other worlds. Requires the esbuild package.
+   * other worlds.
    *
    * @param url Absolute `file:` URL of the module.
    * @throws InvalidOptionError if `url` is not a `file:` URL.
-   * @throws An error with the code `no_bundler` if esbuild is not installed.
    * @throws Any error that the module throws while it is evaluated.
    *
    * @example

@@ -50,7 +50,6 @@ export const CODES: Readonly<Record<string, string>> = {
   never_happened: "NeverHappenedError: All seeds of everySeed passed, but an event listed in the sometimes option never occurred. Check the event's name, or change the test so that the event can occur.\n  NeverHappenedError: An event that a scenario program waited for did not occur in time, so the run is inconclusive. Increase within, or check that an earlier fault causes the event.",
   no_answer: "A cluster is running but does not respond. Its process may be suspended or overloaded.",
   no_answers: "All runs of a test passed, but no operation in any history received a reply, or one of a workload's operations never succeeded. Make sure that the clients can reach the actor, and that the actor accepts their calls.",
-  no_bundler: "world.load and the freshModules option require the esbuild package, which is not installed. Install it with npm install --save-dev esbuild.",
   no_chunk: "A peer has not downloaded the requested chunk yet, or saves its limited upload rate for rarer chunks. The downloading peer chooses another holder or another chunk.",
   no_cluster: "No cluster with the given name is running for this user on this machine. List the running clusters with troupe ps, or start a cluster with troupe up.",
   no_holder: "A download could not start because no peer provided the file's manifest. Make sure that a running peer has the file, then download the file again.",

@@ -88,9 +88,13 @@ const INVALID_OPTIONS = {
 };
 
 export const options: SystemModule["options"] = ({ params }) => {
-  const { latency = 10, varies, options }: ChainParams = params;
+  const { latency = 10, varies, options, cleansUp }: ChainParams = params;
   if (options !== undefined) return INVALID_OPTIONS[options] as never;
-  return { latency: (varies ? exponential : constant)(latency), threads: { shared: { size: 1 } } };
+  return {
+    latency: (varies ? exponential : constant)(latency),
+    threads: { shared: { size: 1 } },
+    freshModules: !cleansUp,
+  };
 };
 
 export const work: SystemModule["work"] = async (run) => {

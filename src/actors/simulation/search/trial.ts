@@ -123,13 +123,6 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
     order: recorder.order,
   };
   if (failure === undefined) return passed;
-  for (
-    let error = failure.error, depth = 0;
-    isError(error) && depth < 9;
-    error = error.cause, depth++
-  ) {
-    Reflect.set(error, "stack", platformHooks?.mapToSources(error.stack ?? "") ?? error.stack);
-  }
   const notes = [
     ...nemesis === undefined ? [] : describeFaults(nemesis, failure.error),
     ...describePendingWork(failure.error, describeUnfinished(resources.loops)),

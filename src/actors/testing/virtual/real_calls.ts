@@ -7,7 +7,6 @@ import timersPromises from "node:timers/promises";
 import { listLocations } from "../../runtime/core/stack_frames.ts";
 import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 import { withStackLimit } from "../../util/stack_limit.ts";
-import { inSources } from "./bundles.ts";
 import { type Fn, onBehalfOf, REAL_CALLER } from "./patch.ts";
 
 /** Number of stack frames to search for the caller's position in user code. */
@@ -26,7 +25,7 @@ export function findCaller(callee: Fn): { isRuntime: boolean; at: string } {
   const trace = { stack: "" };
   withStackLimit(STACK_SEARCH_DEPTH, () => Error.captureStackTrace(trace, callee));
   // Skip the header line and the frame of the wrapper that called `callee`.
-  const frames = inSources(trace.stack).split("\n").slice(2)
+  const frames = trace.stack.split("\n").slice(2)
     .filter((frame) => !PROMISIFY_FRAME.test(frame));
   const others = frames.filter((frame) => !RUNTIME_FRAME.test(frame));
   const frame = others.find((one) => !LIBRARY_FRAME.test(one)) ?? others[0] ?? "";
