@@ -136,7 +136,7 @@ export const PARTS = {
       ...CONSOLE_TESTS,
     },
     {
-      sources: ["src/cli/console/commands/membership.ts"],
+      sources: ["src/cli/faults/elections.ts"],
       only: ["election", "matchRejectedElection"],
       ...CONSOLE_TESTS,
     },

@@ -375,10 +375,9 @@ describe("quit", () => {
 });
 
 describe("the basic commands", () => {
-  for (const name of ["list my", "list net", "refresh", "election", "quit"]) {
+  for (const name of ["list my", "list net", "refresh", "quit"]) {
     it(`${name} takes no argument`, async () => {
-      const usage = name === "election" ? "election [--win]" : name;
-      assert.deepEqual(await openConsole().type(`${name} now`), [`error: Usage: ${usage}`]);
+      assert.deepEqual(await openConsole().type(`${name} now`), [`error: Usage: ${name}`]);
     });
   }
 

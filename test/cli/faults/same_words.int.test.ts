@@ -8,6 +8,9 @@ import { run } from "../fake_io.ts";
 const SCRIPT = [
   ["tree", /^ACTOR +KIND/m],
   ["restart all", /^restarted peer-\d, peer-\d, peer-\d$/m],
+  ["election 2 --win", /^tracker is peer-2, epoch \d+$/m],
+  ["crash 2 throw", /^crashed peer-2 \(throw\), it was tracker.*\ntracker is peer-\d, epoch/m],
+  ["restart 2", /^restarted peer-2$/m],
   ["timers spread 2,3", /^timers of peer-2, peer-3: spread$/m],
   ["fault slow 2 by 5ms", /^slow of peer-2$/m],
   ["stop 2", /^stopped peer-2$/m],

@@ -2,16 +2,12 @@
 
 import type { Command } from "commander";
 import { ELECTION_HELP } from "../../faults/actions.ts";
-import { chooseTracker } from "../../faults/choose_tracker.ts";
-import { formatVoters, runVotersCommand, VOTER_VERBS } from "../../faults/voters.ts";
-import { resolvePeerArgument } from "../../faults/arguments.ts";
-import { NET_VERBS, runNetCommand } from "../../machines.ts";
+import * as operations from "../../faults/operations.ts";
+import { VOTER_VERBS } from "../../faults/voters.ts";
+import { NET_VERBS } from "../../machines.ts";
 import type { CliCommand } from "../command.ts";
-import { addClusterOption, clusterAction, type ClusterOption, peerAction } from "./with_cluster.ts";
-
-interface ElectionOptions extends ClusterOption {
-  readonly win?: boolean;
-}
+import { runOperation, runPeerOperation } from "./run_operation.ts";
+import { addClusterOption } from "./with_cluster.ts";
 
 export const election: CliCommand = {
   examples: [
@@ -32,20 +28,8 @@ export const election: CliCommand = {
       ).option("--win", "veto the other candidates, and wait until the peer is the tracker"),
     );
   },
-  run: peerAction<ElectionOptions>(async (cluster, peer, { win }) => {
-    const id = resolvePeerArgument(peer, cluster.view());
-    if (win === true) {
-      const { epoch } = await chooseTracker(cluster, id);
-      return { text: `tracker is ${id}, epoch ${epoch}`, fields: { election: id, epoch } };
-    }
-    await cluster.peer(id).election();
-    return { text: `${id} starts an election`, fields: { election: id } };
-  }),
+  run: runPeerOperation(operations.election),
 };
-
-interface VotersOptions extends ClusterOption {
-  readonly unsafe?: boolean;
-}
 
 export const voters: CliCommand = {
   examples: [
@@ -76,10 +60,7 @@ export const voters: CliCommand = {
       "required by 'voters force'; confirms that the cluster may permanently ignore the missing voters",
     );
   },
-  run: clusterAction<VotersOptions>(async (cluster, options, words) => {
-    const outlook = await runVotersCommand(cluster, words, options);
-    return { text: formatVoters(outlook), fields: { ...outlook } };
-  }),
+  run: runOperation(operations.voters),
 };
 
 export const net: CliCommand = {
@@ -101,5 +82,5 @@ export const net: CliCommand = {
         .argument("[machine]", "name of the machine to ban or readmit"),
     );
   },
-  run: clusterAction((cluster, _options, words) => runNetCommand(cluster, words)),
+  run: runOperation(operations.net),
 };

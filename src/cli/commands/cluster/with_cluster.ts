@@ -1,29 +1,23 @@
-// Shared code for the commands that act on a running cluster: selecting the cluster, asking for
-// confirmation, and printing the result.
+// Shared code for the commands that act on a running cluster: selecting the cluster, and asking for
+// confirmation.
 
 import { relative } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { type Command, Option } from "commander";
-import type { CommandReport } from "../../faults/actions.ts";
-import { applyInvocationToText } from "../../invocation.ts";
 import type { RemoteCluster } from "../../control/remote_cluster.ts";
 import {
   type ClusterNameFormatter,
   connectToCluster,
   connectToProcess,
-  formatClusterOption,
   formatHomeFolder,
   getDefaultClusterName,
-  parseClusterTarget,
   type RemoteProcess,
   socketNames,
 } from "../../control/discovery.ts";
 import { ConsoleError } from "../../errors.ts";
-import { EXIT } from "../../exit_codes.ts";
 import { canRedraw, type Io } from "../../io.ts";
 import { parseDurationOption } from "../../parser/parse_options.ts";
-import { jsonLine } from "../../text/json.ts";
-import { type CliCommand, type CommandContext, warnUnusedOption } from "../command.ts";
+import { type CommandContext, warnUnusedOption } from "../command.ts";
 
 export function addClusterOption(command: Command): Command {
   return command.addOption(
@@ -68,11 +62,6 @@ export function addDurationOptions(command: Command, description: string): Comma
 
 /** The help text of `--for` for faults that `troupe heal` removes. */
 export const FAULT_DURATION_HELP = "duration of the fault, such as 2s (default: until troupe heal)";
-
-export interface DurationOption extends ClusterOption {
-  /** The duration of the fault in milliseconds. */
-  readonly for?: number;
-}
 
 /**
  * Connects to a cluster, runs `work`, and closes the connection.
@@ -131,73 +120,6 @@ export function printStopped(
   { io, signal, json, quiet }: CommandContext,
 ): void {
   if (!signal.aborted && !json && !quiet) io.stderr.write(`${info.name} has stopped\n`);
-}
-
-/** Creates the `run` function of a command that changes a cluster and prints a report. */
-export function clusterAction<Options extends ClusterOption>(
-  work: (
-    cluster: RemoteCluster,
-    options: Options,
-    args: readonly string[],
-  ) => Promise<CommandReport>,
-): CliCommand["run"] {
-  return (options, context) =>
-    runAndPrintReport(
-      context,
-      (options as Options).cluster,
-      (cluster) => work(cluster, options as Options, context.args),
-    );
-}
-
-/**
- * Creates the `run` function of a command whose first operand is a peer, such as `3` or
- * `brisk-otter/3`. `work` receives the peer part of that operand and the remaining operands.
- */
-export function peerAction<Options extends ClusterOption>(
-  work: (
-    cluster: RemoteCluster,
-    peer: string,
-    options: Options,
-    more: readonly string[],
-  ) => Promise<CommandReport>,
-): CliCommand["run"] {
-  return async (options, context) => {
-    const [first, ...more] = context.args;
-    const { cluster: named, peer = "" } = parseClusterTarget(first);
-    const typed = getRequestedCluster(named, options as Options, context);
-    return await runAndPrintReport(context, typed, async (cluster) => {
-      if (peer.toLowerCase() === "tracker") await waitForTracker(cluster, context);
-      return await work(cluster, peer, options as Options, more);
-    });
-  };
-}
-
-/** How long a command such as `troupe crash tracker` waits if there is no tracker. */
-const TRACKER_TIMEOUT_MS = 5_000;
-
-/** Waits until the cluster has a tracker. Returns without an error if the wait times out. */
-async function waitForTracker(cluster: RemoteCluster, { signal }: CommandContext): Promise<void> {
-  if (cluster.view().some(({ up, role }) => up && role === "tracker")) return;
-  await cluster.tracker({ timeout: TRACKER_TIMEOUT_MS, signal }).catch(() =>
-    signal.throwIfAborted()
-  );
-}
-
-async function runAndPrintReport(
-  context: CommandContext,
-  typed: string | undefined,
-  work: (cluster: RemoteCluster) => Promise<CommandReport>,
-): Promise<number> {
-  return await withCluster(context, typed, async (cluster) => {
-    const { text, fields } = await work(cluster);
-    const { io, json } = context;
-    io.stdout.write(
-      json
-        ? jsonLine({ cluster: cluster.info.name, ...fields })
-        : `${applyInvocationToText(text, io.called)}\n`,
-    );
-    return EXIT.ok;
-  }, { naming: formatClusterOption, effect: "changes" });
 }
 
 /** Whether a command only reads a cluster, changes it, or shuts it down. */

@@ -1,10 +1,10 @@
 // The console commands that switch to another peer, stop a peer, or exit the console.
 
 import { ConsoleError } from "../../errors.ts";
-import * as verbs from "../../faults/actions.ts";
+import * as operations from "../../faults/operations.ts";
 import { pluralize } from "../../../actors/util/text.ts";
-import { unlessAborted } from "../../waiting.ts";
 import type { AttachTarget, ConsoleCommand, ConsoleSession } from "../session.ts";
+import { runOperation } from "./run_operation.ts";
 
 export const use: ConsoleCommand = {
   name: "use",
@@ -56,9 +56,7 @@ export const stop: ConsoleCommand = {
   needsNoTracker: true,
   arity: [1, 1],
   completes: ["peer"],
-  async run(session, [word = ""], signal) {
-    await stopPeer(session, session.resolvePeer(word), signal);
-  },
+  run: runOperation(operations.stop),
 };
 
 export const quit: ConsoleCommand = {
@@ -90,7 +88,7 @@ async function quitPeer(
   if (session.ask !== undefined && !/^y(es)?$/i.test(answer?.trim() ?? "")) {
     return session.print(`${peer} keeps running; press Ctrl-D to detach`);
   }
-  await stopPeer(session, peer, signal);
+  await stop.run(session, [peer], signal);
   // Scripts often use `quit` only to exit the console, so point out that it stopped the peer.
   if (session.ask === undefined) {
     session.note(
@@ -98,11 +96,4 @@ async function quitPeer(
     );
   }
   session.quitting = true;
-}
-
-/** Stops `peer`. If it was the last running peer, the cluster shuts down and the console exits. */
-async function stopPeer(session: ConsoleSession, peer: string, signal: AbortSignal): Promise<void> {
-  const { text, isLast } = await unlessAborted(verbs.stopPeer(session.faultCommands, peer), signal);
-  session.print(text);
-  if (isLast) session.quitting = true;
 }

@@ -288,7 +288,7 @@ describe("console commands", () => {
 
   it("crash rejects unknown arguments", async () => {
     const { stderr, cluster } = await script(["crash 2 explode", "crash 2 3"]);
-    assert.match(stderr, /Unexpected argument "explode"\. Usage: crash/);
+    assert.match(stderr, /Unexpected argument "explode"\. Expected a peer/);
     assert.match(stderr, /Unexpected argument "3"/);
     assert.deepEqual(cluster.calls.filter((call) => call.startsWith("crash")), []);
   });
