@@ -5,7 +5,7 @@ import { actor, child, createSystem, supervisor } from "../../../src/actor.ts";
 import { simulate } from "../../../src/testing.ts";
 
 type Parent = {
-  begin(link?: boolean | "with_parent"): Promise<AnyRef>;
+  begin(link?: boolean): Promise<AnyRef>;
   fail(): void;
   finish(): void;
 };
@@ -33,12 +33,12 @@ function family(log: string[]) {
   }));
 }
 
-test("a child exits when its parent crashes, loses its thread, or stops with link 'with_parent'", async () => {
+test("a child exits when its parent crashes, loses its thread or stops", async () => {
   for (const end of ["stop", "crash", "terminate"]) {
     await using world = await simulate({ seed: 1 });
     const log: string[] = [];
     const parent = await world.spawn(family(log), undefined, { placement: "thread" });
-    const helper = await parent.ask.begin(end === "stop" ? "with_parent" : undefined);
+    const helper = await parent.ask.begin();
     const down = world.system.down(parent).then(() => log.push("parent"));
     const ended = world.system.down(helper);
     if (end === "stop") await world.system.stop(parent);
@@ -51,7 +51,7 @@ test("a child exits when its parent crashes, loses its thread, or stops with lin
   }
 });
 
-test("a child outlives a parent that exits gracefully, and outlives a crash with link: false", async () => {
+test("a child with link: false outlives its parent", async () => {
   await using world = await simulate({ seed: 1 });
   const lives = async (helper: AnyRef): Promise<void> => {
     await world.advance(10_000);
@@ -60,11 +60,11 @@ test("a child outlives a parent that exits gracefully, and outlives a crash with
     await world.system.stop(helper);
   };
   const finished = await world.spawn(family([]));
-  const one = await finished.ask.begin();
+  const one = await finished.ask.begin(false);
   finished.tell.finish();
   await lives(one);
   const stopped = await world.spawn(family([]));
-  const other = await stopped.ask.begin();
+  const other = await stopped.ask.begin(false);
   await world.system.stop(stopped);
   await lives(other);
   const crashed = await world.spawn(family([]));
@@ -128,6 +128,21 @@ const saver = (log: string[]) =>
     return {};
   });
 
+test("restarts after ctx.stop() stop the old children, newest first", async () => {
+  const log: string[] = [];
+  const start = actor(async (ctx) => {
+    await ctx.spawn(saver(log), "older", { name: "older" });
+    await ctx.spawn(saver(log), "newer", { link: true });
+    return { reload: () => ctx.stop() };
+  });
+  const root = supervisor({ intensity: 10 }, [child({ id: "parent", name: "parent", start })]);
+  await using world = await simulate({ seed: 1, root, onCrash: false });
+  for (let restart = 0; restart < 2; restart++) {
+    await assert.rejects(world.registry.via("parent").ask.reload(), { code: "noproc" });
+  }
+  assert.deepEqual(log, ["newer", "older", "newer", "older"]);
+});
+
 test("actors that share their parent's thread run onTerminate before the thread exits", async () => {
   for (const link of [undefined, false]) {
     await using system = await createSystem({ runtime: "simulation", seed: 1 });
@@ -155,20 +170,20 @@ test("shutdown() stops orphaned actors in all threads before it stops the regist
       child({
         id: "parent",
         start: actor(async (ctx) => {
-          await ctx.spawn(saver(log), "of the tree");
+          await ctx.spawn(saver(log), "of the tree", { link: false });
           return {};
         }),
       }),
     ]),
   });
   const parent = actor(async (ctx) => {
-    await ctx.spawn(saver(log), "here");
-    await ctx.spawn(saver(log), "in a thread", { placement: "thread" });
+    await ctx.spawn(saver(log), "here", { link: false });
+    await ctx.spawn(saver(log), "in a thread", { placement: "thread", link: false });
     return {};
   });
   await system.spawn(parent, undefined);
   const pooled = actor(async (ctx) => {
-    await ctx.spawn(saver(log), "in a pool");
+    await ctx.spawn(saver(log), "in a pool", { link: false });
     return {};
   });
   await system.stop(await system.spawn(pooled, undefined, { placement: { pool: "pool" } }));

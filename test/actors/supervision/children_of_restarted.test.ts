@@ -53,14 +53,13 @@ for (const options of [{}, { link: true }, { link: "with_parent" }] as const) {
   }
 }
 
-test("an actor's children outlive terminateChild() and a direct stop of its supervisor", async () => {
+test("an actor's children stop at terminateChild() and at a direct stop of its supervisor", async () => {
   for (const how of ["terminateChild", "stop"]) {
     await using world = await simulate({ seed: 1 });
     const tree = await world.spawn(supervisor({}, [parentOf({})]), undefined, {
       placement: "local",
     });
     await (how === "stop" ? world.system.stop(tree) : tree.ask.terminateChild("parent"));
-    await world.advance(1_000);
-    assert.notEqual(await world.registry.whereis("cache"), undefined);
+    assert.equal(await world.registry.whereis("cache"), undefined);
   }
 });
