@@ -140,6 +140,7 @@ test("restarts after ctx.stop() stop the old children, newest first", async () =
   for (let restart = 0; restart < 2; restart++) {
     await assert.rejects(world.registry.via("parent").ask.reload(), { code: "noproc" });
   }
+  await world.advance(100);
   assert.deepEqual(log, ["newer", "older", "newer", "older"]);
 });
 
