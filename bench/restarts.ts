@@ -7,6 +7,8 @@ import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
 
 const ROUNDS = 10;
+/** A restart in a shared thread is so short that unoptimized code would dominate it. */
+const POOLED_WARM_UPS = 200;
 const POOL = "restarts";
 
 /**
@@ -27,7 +29,7 @@ export const restarts: Section = {
     const pooled = await runRounds(ROUNDS, {
       actor: () => timeRestart(system, inPool),
       ask: () => timed(() => system.registry.via<EchoProtocol>(inPool).ask.say(1)),
-    });
+    }, POOLED_WARM_UPS);
     const rows: Row[] = [
       {
         name: "in its own thread",

@@ -7,7 +7,6 @@ import { setImmediate } from "node:timers/promises";
 import { median } from "../../test/support/statistics.ts";
 import { type Contestant, type WorkloadName, WORKLOADS } from "./workloads.ts";
 
-const WARM_UPS = 2;
 const RUNS = 3;
 
 const RUNTIMES: Readonly<Record<string, () => Promise<{ contestant: Contestant }>>> = {
@@ -17,21 +16,21 @@ const RUNTIMES: Readonly<Record<string, () => Promise<{ contestant: Contestant }
 };
 
 const [runtime, name] = process.argv.slice(2) as [string, WorkloadName];
-const { size, operations = size, result } = WORKLOADS[name];
+const { size, operations = size, warmUps = 2, result } = WORKLOADS[name];
 const run = await (await RUNTIMES[runtime]!()).contestant[name]!();
 console.log(String((name === "idle" ? await measureBytes() : await measureCpuTime()) / operations));
 process.exit(0);
 
 async function measureCpuTime(): Promise<number> {
   const times: number[] = [];
-  for (let i = 0; i < WARM_UPS + RUNS; i++) {
+  for (let i = 0; i < warmUps + RUNS; i++) {
     await setImmediate();
     const before = process.cpuUsage();
     assert.equal(await run(size), result(size));
     const { user, system } = process.cpuUsage(before);
     times.push(user + system);
   }
-  return median(times.slice(WARM_UPS));
+  return median(times.slice(warmUps));
 }
 
 async function measureBytes(): Promise<number> {

@@ -13,6 +13,8 @@ interface Workload {
   readonly size: number;
   /** The number of operations in one run. Default: `size`. */
   readonly operations?: number;
+  /** The number of runs before the measured ones. Default: 2. */
+  readonly warmUps?: number;
   result(n: number): number;
 }
 
@@ -25,7 +27,8 @@ export const WORKLOADS: Readonly<Record<WorkloadName, Workload>> = {
   skynet: { title: "skynet, per actor", size: 10_000, operations: 11_111, result: sumBelow },
   ask: { title: "ask on one thread", size: 50_000, result: sumBelow },
   askObject: { title: "ask with a small object", size: 30_000, result: sumBelow },
-  restart: { title: "supervised restart", size: 2_000, result: (n) => n },
+  // A restart runs so much code that the compiler needs longer to optimize it.
+  restart: { title: "supervised restart", size: 2_000, warmUps: 15, result: (n) => n },
 };
 
 /** A typical small message. */
