@@ -8,6 +8,7 @@ import {
 } from "../mod.ts";
 import {
   CALL_OPTIONS,
+  checkBoolean,
   checkCallOptions,
   checkFunction,
   checkNumber,
@@ -216,9 +217,4 @@ export function checkMap(items: unknown, task: unknown, options: MapOptions): vo
   checkBoolean(options.ordered, "ordered");
   const { concurrency = 1 } = options;
   checkNumber(concurrency, "concurrency", COUNT);
-}
-
-function checkBoolean(value: unknown, field: string): void {
-  if (value === undefined || typeof value === "boolean") return;
-  throw new InvalidOptionError(field, value, "true or false");
 }

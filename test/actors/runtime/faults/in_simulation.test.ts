@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { actor, child, supervisor } from "../../../../src/actor.ts";
+import { actor, child, supervisor, type SupervisorOptions } from "../../../../src/actor.ts";
 import { simulate } from "../../../../src/testing.ts";
 import { testFaults } from "./conformance.ts";
 
@@ -44,4 +44,47 @@ test("partition() rejects groups that split a thread", async () => {
     await world.spawn(echo, undefined, { name, placement: { pool: "one" } });
   }
   assert.throws(() => world.faults.partition([["a"], ["b"]]), /share a thread/);
+});
+
+const tally = actor((ctx) => {
+  let calls = 0;
+  ctx.onTerminate(() => ctx.sleep(100));
+  return { next: () => ++calls };
+});
+
+for (const placement of ["local", "thread"] as const) {
+  const names = ["a", "b", "c"];
+  const createRoot = (options: SupervisorOptions) => {
+    const children = names.map((name) => child({ id: name, name, start: tally }));
+    const start = supervisor({ strategy: "one_for_all", ...options }, children);
+    return supervisor({}, [child({ id: "group", name: "group", start, placement })]);
+  };
+
+  test(`crash() resolves after a ${placement} supervisor has stopped the siblings`, async () => {
+    await using world = await simulate({ seed: 1, root: createRoot({}) });
+    const callAll = () => Promise.all(names.map((name) => world.registry.via(name).ask.next()));
+    await callAll();
+    await world.faults.crash("b");
+    assert.deepEqual(await callAll(), [1, 1, 1]);
+  });
+
+  test(`crash() does not wait for the backoff of a ${placement} supervisor`, async () => {
+    const root = createRoot({ backoff: { min: 20_000, max: 20_000 } });
+    await using world = await simulate({ seed: 1, root });
+    await world.faults.crash("b");
+    assert.deepEqual(world.faults.actors().filter(({ up }) => up).map(({ name }) => name), [
+      "group",
+    ]);
+    assert.ok(world.now < 5_000);
+  });
+}
+
+test("crash() does not wait for a paused supervisor", async () => {
+  const children = [child({ id: "a", name: "a", start: echo, placement: "thread" })];
+  const start = supervisor({ strategy: "one_for_all" }, children);
+  await using world = await simulate({ seed: 1 });
+  await world.spawn(start, undefined, { name: "group", placement: "thread" });
+  world.faults.pause("group");
+  await world.faults.crash("a");
+  assert.ok(world.now < 5_000);
 });

@@ -148,7 +148,8 @@ export interface SystemFaults {
   /** Lists the actors that faults can target, including exited actors, in order of first start. */
   actors(): readonly FaultTarget[];
   /**
-   * Crashes a running actor, and resolves when the actor has exited. `onTerminate` does not run.
+   * Crashes a running actor without running its `onTerminate`. Resolves when the actor has exited,
+   * and its supervisor has stopped the siblings that restart with it, or after 30 seconds.
    * If the actor has its own thread, the thread is terminated, and in simulation its disk can lose
    * unsynced data. The crash counts toward the restart limit of the actor's supervisor.
    *
