@@ -37,7 +37,8 @@ export interface Addressable<P extends Methods<P>> {
   /**
    * Sends a fire-and-forget message, such as `ref.tell.add(1)`. If the actor has exited or its
    * mailbox is full, `tell` does not throw, and the system emits a `deadletter` event for the
-   * dropped message.
+   * dropped message. It throws a `MailboxFullError` or a `StashFullError` if this thread already
+   * holds 131,072 tells, or about 256 MiB, for the actor.
    */
   readonly tell: Tell<P>;
   /**

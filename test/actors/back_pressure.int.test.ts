@@ -109,25 +109,14 @@ describe("backpressure between threads", () => {
     assert.equal(await dam.held(), 0);
   });
 
-  it("reports tells beyond the sender's hold limit as dead letters", async (t) => {
-    const told: string[] = [];
-    const dam = await Dam.shut(t, {}, { onCrash: (report) => void told.push(report) });
-    const lost: SystemEvent[] = [];
-    dam.system.on("deadletter", (event) => void lost.push(event));
-    const sent = HELD + WINDOW + 10_000;
-    await dam.flooder.ask.flood(dam.sink, sent);
-    const arrived = await dam.drain(HELD);
-    const dropped = (): number =>
-      lost.filter(({ data }) => data["why"] === "overrun")
-        .reduce((sum, { data }) => sum + ((data["count"] as number | undefined) ?? 1), 0);
-    await eventually("all to be accounted for", async () => {
-      arrived.push(...await dam.sink.ask.taken());
-      return arrived.length + dropped() === sent;
-    });
-    assert.ok(dropped() > 0);
-    assert.equal(told.length, 1, told.join("\n"));
-    assert.match(told[0]!, /faster than it handles them, so "\w+" was dropped.*\.ready\(\)/);
-    assert.deepEqual(arrived, arrived.toSorted((a, b) => a - b));
+  it("throws for a tell beyond the sender's hold limit, and delivers the others", async (t) => {
+    const dam = await Dam.shut(t);
+    let told = 0;
+    assert.throws(() => {
+      for (; told <= HELD + WINDOW; told++) dam.sink.tell.take(told);
+    }, { code: "mailbox_full", delivered: "no" });
+    assert.ok(told >= HELD);
+    assert.deepEqual(await dam.drain(told), count(told));
   });
 
   it("lets a sender that awaits ready() deliver everything without held messages", async (t) => {

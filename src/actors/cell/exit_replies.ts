@@ -2,6 +2,7 @@
 
 import type { ActorCell } from "./actor_cell.ts";
 import type { CellNode, Outcome } from "./cell_node.ts";
+import { MAX_HELD_CREDITS } from "./credits.ts";
 import type { ActorId } from "../ids.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../options.ts";
 import type { Request } from "./request.ts";
@@ -28,6 +29,8 @@ export class ExitReplies {
   readonly #node: CellNode;
   readonly #cell: ActorCell;
   readonly #delayed = new Set<DelayedReply>();
+  /** The tells that go to the next owner of their name. */
+  readonly #tells: Request[] = [];
 
   constructor(node: CellNode, cell: ActorCell) {
     this.#node = node;
@@ -49,6 +52,25 @@ export class ExitReplies {
     const timer = clock.setTimeout(() => this.#sendEarly(delayed), left * MAX_DELAY_FRACTION);
     const delayed: DelayedReply = { request, send, timer };
     this.#delayed.add(delayed);
+  }
+
+  /** Returns a tell by name to its sender's node, after the actor's names are released. */
+  returnTell(tell: Request): void {
+    const { base, out, termination } = this.#node;
+    const cell = this.#cell;
+    if (cell.state === "dead") {
+      termination.afterRelease(cell, () => out.returnTell(tell, "stopped"));
+    } else if (this.#tells.length < MAX_HELD_CREDITS) this.#tells.push(tell);
+    else base.deadLetter(cell.id, tell.method, "overrun");
+  }
+
+  /** Returns the tells that arrived while the actor was stopping. They follow the queued ones. */
+  returnLateTells(): void {
+    const { out } = this.#node;
+    for (const tell of this.#tells.splice(0)) {
+      if (this.#cell.state === "dead") this.returnTell(tell);
+      else out.returnTell(tell, "stopped");
+    }
   }
 
   /**

@@ -54,6 +54,10 @@ const DELAYED_ENTRY_LENGTH = 4;
 /** Marks the first entry of a batch whose wait is measured. It is followed by the time of posting. */
 const POSTED = 8;
 const POSTED_ENTRY_LENGTH = 2;
+/** Like `TELL`, for a tell by name. The tell's `sequence` precedes the other fields. */
+const NAMED_TELL = 9;
+/** Marks a batch entry that sets `name` and `from` for the tells by name that follow it. */
+const ROUTE = 10;
 
 /** When the receiver may deliver a delayed batch. */
 export interface Arrival {
@@ -99,10 +103,13 @@ type Target = Pick<AskEnvelope, "to" | "method" | "meta" | "chain"> & {
   readonly from: AskEnvelope["from"] | undefined;
 };
 
+type Route = Pick<TellEnvelope, "name" | "from">;
+
 /** Builds one {@linkcode PackedBatch} batch from envelopes that are sent together. */
 export class Packer {
   #packed: PackedBatch = [];
   #target: Target | undefined;
+  #route: Route = {};
 
   get empty(): boolean {
     return this.#packed.length === 0;
@@ -120,7 +127,8 @@ export class Packer {
         return this.#writeArguments(envelope);
       case "tell":
         this.#aim(envelope, this.#target?.chain, this.#target?.from);
-        this.#packed.push(envelope.indirect ? INDIRECT_TELL : TELL);
+        if (envelope.name !== undefined) this.#beginNamedTell(envelope);
+        else this.#packed.push(envelope.indirect ? INDIRECT_TELL : TELL);
         return this.#writeArguments(envelope);
       case "reply": {
         if (envelope.releasedName !== undefined) return void this.#packed.push(OTHER, envelope);
@@ -140,7 +148,16 @@ export class Packer {
     const packed = this.#packed;
     this.#packed = [];
     this.#target = undefined;
+    this.#route = {};
     return packed;
+  }
+
+  #beginNamedTell({ name, from, sequence }: TellEnvelope): void {
+    if (this.#route.name !== name || this.#route.from !== from) {
+      this.#route = { name, from } as Route;
+      this.#packed.push(ROUTE, name, from ?? null);
+    }
+    this.#packed.push(NAMED_TELL, sequence);
   }
 
   /** Writes a `TARGET` entry, unless its fields match those of the previous request. */
@@ -176,6 +193,7 @@ export function unpack(packed: PackedBatch): Envelope[] {
 class Unpacker {
   readonly #packed: PackedBatch;
   #at: number;
+  #route: Route = {};
   #target: Target | undefined;
 
   constructor(packed: PackedBatch) {
@@ -188,6 +206,7 @@ class Unpacker {
     while (this.#at < this.#packed.length) {
       const kind = this.#next();
       if (kind === TARGET) this.#aim();
+      else if (kind === ROUTE) this.#readRoute();
       else envelopes.push(this.#envelope(kind));
     }
     return envelopes;
@@ -210,12 +229,18 @@ class Unpacker {
     this.#target = { to, method, meta, chain, from } as Target;
   }
 
+  #readRoute(): void {
+    this.#route = { name: this.#next(), from: this.#next() ?? undefined } as Route;
+  }
+
   #envelope(kind: unknown): Envelope {
     switch (kind) {
       case ASK:
         return this.#ask();
       case TELL:
         return this.#tell();
+      case NAMED_TELL:
+        return this.#namedTell();
       case INDIRECT_ASK:
         return markIndirect(this.#ask());
       case INDIRECT_TELL:
@@ -246,6 +271,16 @@ class Unpacker {
     const weight = this.#next() as number;
     const [coded, cost] = [(weight & 1) === 1, weight >>> 1];
     return { kind: "tell", to, method, args: this.#list(), coded, cost, meta };
+  }
+
+  #namedTell(): TellEnvelope {
+    const { name, from } = this.#route;
+    const sequence = this.#next() as number;
+    const tell = this.#tell();
+    tell.name = name as string;
+    tell.sequence = sequence;
+    if (from !== undefined) tell.from = from;
+    return tell;
   }
 
   #reply(): ReplyEnvelope {

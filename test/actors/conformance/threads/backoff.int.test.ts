@@ -94,7 +94,7 @@ describe("supervision on threads: backoff (Pekko)", () => {
     assert.deepEqual(told, Array.from({ length: 100 }, (_, i) => `${i}`));
   });
 
-  it("108 emits dead letters if the stash overflows during the delay", async (t) => {
+  it("108 rejects asks if the stash overflows during the delay, and keeps tells", async (t) => {
     const stage = await Stage.open(t, system());
     const dropped = eventsOf(t, system(), "deadletter");
     const top = await stage.supervisor({ backoff: LONG }, [stage.member("a", { name: "away" })]);
@@ -102,11 +102,12 @@ describe("supervision on threads: backoff (Pekko)", () => {
     await stage.end("a");
     await stage.shows(top, ["a=restarting"]);
     for (let i = 0; i < 1_002; i++) via.tell.ping();
-    await stage.until("two dead letters", () => dropped.length === 2);
-    assert.deepEqual(dropped.map(({ data }) => data["why"]), ["stash_full", "stash_full"]);
-    assert.equal((await rejection(via.ask.ping())).code, "stash_full");
+    const asks = Array.from({ length: 1_001 }, () => rejection(via.ask.ping()));
+    assert.equal((await Promise.race(asks)).code, "stash_full");
+    assert.deepEqual(dropped, []);
     await top.ask.terminateChild("a");
-    await stage.until("the others", () => dropped.length === 1_002);
+    await stage.until("the dead letters", () => dropped.length === 1_002);
+    await Promise.all(asks);
     assert.equal((await rejection(via.ask.ping())).code, "noproc", "nobody expects it any more");
   });
 
