@@ -56,12 +56,16 @@ test("runs --prune counts scenario and cluster runs separately, and keeps user f
     crashed: { "logs/ada-1.log": "{}", network: "{}", "state/ada-1/votes": "1" },
     full: { "downloads/peer-2/a/film.mkv": "film", "downloads/peer-2/common.txt": common },
     last: { "schedule.json": "{}", "verdict.json": "{}" },
-    older: { "schedule.json": "{}", "verdict.json": "{}", "crash.yaml": "copy", "why.txt": "mine" },
+    older: {
+      "schedule.json": "{}",
+      "verdict.json": '{"file":"x/crash.yaml"}',
+      "crash.yaml": "copy",
+      "why.txt": "mine",
+    },
     oldest: {
       "schedule.json": "{}",
       "verdict.json.new": "{",
       "summary.json.17.new": "",
-      "a.yaml": "",
     },
   });
   using _lock = lockRun(join(dir.path, RUNS, "used"));
@@ -82,6 +86,37 @@ test("runs --prune counts scenario and cluster runs separately, and keeps user f
   assert.deepEqual(readdirSync(join(dir.path, RUNS, "full/downloads/peer-2")), ["a"]);
   await prune("-n", "1", "--downloads");
   assert.deepEqual(readdirSync(join(dir.path, RUNS)).sort(), ["crashed", "last", "new", "used"]);
+});
+
+test("runs --prune deletes only the files that troupe wrote", async () => {
+  await using dir = await tempDir();
+  const added = [
+    "downloads/peer-2/.troupe/deleted/2026-03-14/draft.txt",
+    "labels.json",
+    "logs/notes.txt",
+    "plot.js",
+    "runs/1/plot.py",
+    "runs/table.csv",
+    "shared/peer-1/.troupeignore",
+    "variant.yaml",
+  ];
+  const generated = [
+    "crash.yaml",
+    "downloads/.troupe-lock",
+    "downloads/peer-2/.troupe/came",
+    "logs/peer-1.log",
+    "runs/1/events.ndjson",
+    "runs/1/logs/peer-1.log",
+    "runs/1/shared/peer-1/large.bin",
+    "runs/1/state/peer-1/election",
+    "schedule.json",
+    "smallest.yaml",
+  ];
+  const files = Object.fromEntries([...added, ...generated].map((name) => [name, "text"]));
+  keep(dir.path, { old: { ...files, "verdict.json": '{"file":"crash.yaml"}' } });
+  await run(["runs", "--prune", "-n", "0"], { cwd: dir.path });
+  const left = Object.keys(files).filter((name) => existsSync(join(dir.path, RUNS, "old", name)));
+  assert.deepEqual(left, added);
 });
 
 test("runs --prune keeps active scenario runs and clusters in another container, regardless of age", async () => {
