@@ -58,7 +58,9 @@ export function* checkDeterminism(source) {
     }
   }
   for (const node of descendants(source)) {
-    if (ts.isIdentifier(node) && !isMemberName(node) && !isTypeUse(node)) {
+    if (
+      ts.isIdentifier(node) && !isMemberName(node) && !isTypeUse(node) && !formatsGivenTime(node)
+    ) {
       if (globals.has(node.text) && !(inActor && node.text === "queueMicrotask")) {
         yield violation(node, `uses ${node.text}: take it from the context`);
       }
@@ -80,6 +82,17 @@ export function* checkDeterminism(source) {
       yield violation(node, `uses globalThis.${member.name}: take it from the context`);
     }
   }
+}
+
+/**
+ * Whether an identifier is the `Date` in `new Date(time).toISOString()`, which depends on neither
+ * the clock nor the time zone.
+ *
+ * @param {ts.Identifier} node
+ */
+function formatsGivenTime({ text, parent }) {
+  return text === "Date" && ts.isNewExpression(parent) && parent.arguments?.length === 1 &&
+    ts.isPropertyAccessExpression(parent.parent) && parent.parent.name.text === "toISOString";
 }
 
 /**

@@ -166,6 +166,7 @@ describe("scripts/purity.mjs accepts", () => {
         "export const use = (clock: Clock) => clock.setTimeout(() => {}, Math.max(1, 2));",
         'export const text = "Math.random()";',
         "export const isDate = (value: unknown): boolean => value instanceof Date;",
+        "export const format = (time: number): string => new Date(time).toISOString();",
         "queueMicrotask(() => {});",
       ],
       "src/p2p/peer/mod.ts": ['export type { Clock } from "../../actors/clock.ts";'],

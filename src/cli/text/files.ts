@@ -1,6 +1,6 @@
 // Formats file listings and download progress.
 
-import { printable } from "../../actors/util/text.ts";
+import { pluralize, printable } from "../../actors/util/text.ts";
 import type {
   Downloaded,
   FoundFile,
@@ -193,4 +193,11 @@ export function formatRefused({ refused }: Pick<PeerStatus, "refused">): string[
   const lines = refused.entries.map(({ name, why }) => printable(`not shared: ${name}: ${why}`));
   const rest = refused.count - lines.length;
   return rest === 0 ? lines : [...lines, `not shared: ${rest} more, which "refresh" lists`];
+}
+
+/** Returns the end of a line that reports a share from which `count` hidden entries are left out. */
+export function formatHiddenNote(count: number): string {
+  if (count === 0) return "";
+  const entries = pluralize(count, "hidden entry", "hidden entries");
+  return ` (${entries} left out; to include one, add a rule such as !.git/ to .troupeignore)`;
 }

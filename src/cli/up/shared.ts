@@ -5,9 +5,12 @@ import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { PRIVATE_FOLDER } from "../../actors/disk.ts";
 import { hashCacheOf, writePrivateLine } from "../../p2p/cluster/folders/private_folder.ts";
-import type { ClusterOptions } from "../../p2p/cluster/api.ts";
+import type { Cluster, ClusterOptions } from "../../p2p/cluster/api.ts";
+import { peerName } from "../../p2p/peer/directory.ts";
+import type { PeerProtocol } from "../../p2p/peer/mod.ts";
 import { UsageError } from "../errors.ts";
 import { resolveExistingPath, resolveUserPath } from "../paths.ts";
+import { formatHiddenNote } from "../text/files.ts";
 import { printable } from "../../actors/util/text.ts";
 
 /** Matches a `--share` value such as `peer-2=<dir>` or `<machine>-2=<dir>`. */
@@ -157,24 +160,40 @@ async function countFolderEntries(
   return { peers, files: visible.length - peers };
 }
 
-/** Also warns if files outside the per-peer subfolders are not shared. */
+/**
+ * Waits for the first scan of each share, to count its hidden entries. Also warns if files outside
+ * the per-peer subfolders are not shared.
+ */
 export async function describeShared(
+  cluster: Cluster,
   { shared, sharedBy = {}, machine = "peer" }:
     & SharedFolderOptions
     & Pick<ClusterOptions, "machine">,
   extra: readonly ExtraShare[],
 ): Promise<string[]> {
+  // A peer that is down has no count.
+  const countHidden = ({ peer, path }: ExtraShare): Promise<number> =>
+    cluster.registry.via<PeerProtocol>(peerName(peer)).with({ timeout: Infinity }).ask
+      .countHidden(path).catch(() => 0);
   const first = Object.entries(sharedBy).map(([peer, path]) => ({ peer, path }));
   const lines: string[] = [];
   for (const { peer, path } of [...first, ...extra]) {
     const isEmpty = await readdir(path).then(({ length }) => length === 0, () => false);
-    const note = isEmpty ? " (empty, so it is offline until you mount its disk or add files)" : "";
+    const note = isEmpty
+      ? " (empty, so it is offline until you mount its disk or add files)"
+      : formatHiddenNote(await countHidden({ peer, path }));
     lines.push(`shares  ${printable(path)}, by ${peer}${note}`);
   }
   if (shared === undefined) return lines;
   const { files } = await countFolderEntries(shared, machine);
   const path = printable(shared);
-  lines.push(`shares  ${path}, divided: each peer shares its subfolder, such as ${machine}-1`);
+  const counts = await Promise.all(
+    cluster.peers.map((peer) => countHidden({ peer, path: join(shared, peer) })),
+  );
+  lines.push(
+    `shares  ${path}, divided: each peer shares its subfolder, such as ${machine}-1` +
+      formatHiddenNote(counts.reduce((sum, count) => sum + count, 0)),
+  );
   if (files === 0) return lines;
   return [
     ...lines,

@@ -30,6 +30,7 @@ type CommandName =
   | typeof INTERLEAVING_COMMANDS[number]
   | "status"
   | "sharedPaths"
+  | "countHidden"
   | "limit"
   | "cancel"
   | "favor";
@@ -98,6 +99,7 @@ export function createCommands(
       }, folder);
     },
     sharedPaths: () => files.folders.sharedPaths,
+    countHidden: (folder) => components.countHidden(folder),
     verify: (repair) => {
       const signal = ctx.request?.signal ?? ctx.signal;
       const repairFile: Repair = (file, where) => transfers.files.repairs.run(file, where, signal);

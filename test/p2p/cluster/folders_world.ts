@@ -1,6 +1,7 @@
 // A simulated cluster whose folders are watched, and what people do in them.
 import type { SimulatedCluster, SimulatedClusterOptions } from "../../../src/p2p/cluster/mod.ts";
 import { createCluster } from "../../../src/p2p/cluster/mod.ts";
+import { DISK_NOTE_FILES } from "../../../src/p2p/peer/args.ts";
 import { TEST_DISK } from "../../support/disk_format.ts";
 
 type Content = string | Uint8Array;
@@ -54,6 +55,12 @@ export class FoldersWorld implements AsyncDisposable {
   /** And among its downloads. */
   got(name: string, peer: number = 2): string {
     return `${this.cluster.folders(peer).downloads}/${name}`;
+  }
+
+  /** Makes a stopped peer forget its download disk, so that it saves into the bare mount point. */
+  forgetDownloadDisk(peer: number = 2): Promise<void> {
+    const { state } = this.cluster.folders(peer);
+    return this.cluster.disk(peer).direct.remove(`${state}/.troupe/${DISK_NOTE_FILES.mountPoint}`);
   }
 
   /** A peer saves a file of its own. */

@@ -44,10 +44,16 @@ export function writePrivateLine(file: string, line: string): void {
 /** Returns the folder below `cwd` that keeps the file hashes of the folder `shared` between runs. */
 export function hashCacheOf(shared: string, cwd: string = "."): string {
   const name = createHash("sha256").update(resolve(shared)).digest("hex").slice(0, 16);
-  return resolve(cwd, PRIVATE_FOLDER, "hashed", name);
+  return resolve(cwd, PRIVATE_FOLDER, HASH_CACHES, name);
 }
 
 export const LOGS = "logs";
+
+/** The subfolder of `.troupe` that holds one hash cache for each shared folder. */
+export const HASH_CACHES = "hashed";
+
+/** The subfolder of a machine's folder that holds one folder for each network after the first. */
+export const NETWORKS = "networks";
 
 /** The subfolder of `.troupe` that holds one folder for each machine of a network. */
 export const MACHINES = "machines";

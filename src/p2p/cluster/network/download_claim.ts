@@ -1,11 +1,11 @@
 // Records in each peer's download folder which network its files and sync jobs belong to.
 
-import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PRIVATE_FOLDER } from "../../../actors/disk.ts";
 import { FNV_BASIS, hash } from "../../../actors/random.ts";
-import { writePrivateLine } from "../folders/private_folder.ts";
-import { NETWORKS } from "./saved_networks.ts";
+import { makePrivateFolder } from "../../../actors/runtime/threads/disk/make_folder.ts";
+import { NETWORKS, writePrivateLine } from "../folders/private_folder.ts";
 
 /** Selects and marks one network's download folder. */
 export class DownloadClaim {
@@ -55,7 +55,7 @@ export class DownloadClaim {
     for (const file of this.#markFiles(this.path)) {
       const found = readMarks(file);
       if (this.#isForeign(found) || found.join() === marks.join()) continue;
-      mkdirSync(dirname(file), { recursive: true });
+      makePrivateFolder(dirname(file));
       writePrivateLine(file, marks.join("\t"));
     }
   }

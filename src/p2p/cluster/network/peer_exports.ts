@@ -107,6 +107,7 @@ type LocalOnlyMethod =
   | "share"
   | "unshare"
   | "sharedPaths"
+  | "countHidden"
   | "verify"
   | "download"
   | "downloadFolder"

@@ -12,7 +12,8 @@ import { VoteStore } from "../../../distributed/voter/mod.ts";
 import { peerOf, voterOf } from "../../../distributed/voter/voter_id.ts";
 import { machineNameOf } from "../targets.ts";
 
-const TIME_DIGITS = 15;
+/** The length of the time at the start of a generation's name. */
+export const TIME_DIGITS = 15;
 
 /**
  * Returns the name of a generation: a series of elections that begins when a network is created or
@@ -36,15 +37,6 @@ export function nameGeneration(time: number, creator: string, previous: string =
  */
 export function yieldingTime(time: number): number {
   return 10 ** 10 - time / 1_000;
-}
-
-/**
- * Returns a generation name for vote records from older troupe versions, which stored none. A
- * generation is a series of elections, and the name that sorts last wins. This name sorts before
- * all names from {@linkcode nameGeneration}.
- */
-export function legacyGeneration(network: string): string {
-  return `${"0".repeat(TIME_DIGITS)}-${network}`;
 }
 
 interface PeerDisk {
@@ -72,12 +64,6 @@ export interface NetworkEntry {
   readonly start: string;
   /** The current time, in milliseconds since 1970. */
   readonly time: number;
-  /**
-   * The value to fill in for the `generation` field, which identifies a series of elections, in
-   * stored votes that lack the field. Set only if an earlier version of troupe wrote those votes
-   * and they must be kept.
-   */
-  readonly legacy?: string | undefined;
 }
 
 interface OwnedRecord {
@@ -114,9 +100,9 @@ export async function prepareVoteRecords(
 function planRecords(
   peers: readonly string[],
   stored: readonly (OwnedRecord | undefined)[],
-  { kind, voters, start, time, legacy }: NetworkEntry,
+  { kind, voters, start, time }: NetworkEntry,
 ): OwnedRecord[] {
-  const kept = stored.map((each) => kind === "join" ? undefined : each && migrate(each, legacy));
+  const kept = stored.map((each) => kind === "join" ? undefined : each);
   const records = kept.flatMap((each) => each?.record ?? []);
   const known = newestConfig(records.map(({ config }) => config));
   const present = known?.voters.filter((id) => kept.some((each) => each?.voter === id)) ?? [];
@@ -145,11 +131,4 @@ function planRecords(
   // other machine's voter set, and is replaced by that set.
   const record = { ...first, config: known ?? first.config };
   return peers.map((peer, i) => kept[i] ?? { voter: voterOf(peer, start), record });
-}
-
-/** Adds `generation` to a vote record that an earlier version of troupe wrote without one. */
-function migrate(owned: OwnedRecord, generation: string | undefined): OwnedRecord {
-  const { voter, record } = owned;
-  if (generation === undefined || record.config.generation !== undefined) return owned;
-  return { voter, record: { ...record, config: { ...record.config, generation } } };
 }

@@ -35,6 +35,7 @@ interface FolderState {
   /** The relative names whose missing files the next scan must treat as deleted. */
   confirmed?: string[];
   refused?: Map<string, string>;
+  hidden?: Set<string>;
 }
 
 /** See `SharedFolders`. */
@@ -101,6 +102,19 @@ export class FolderStates {
   /** Returns why entries of a folder cannot be shared, by relative name. */
   refused(number: number): Map<string, string> {
     return this.#stateOf(number).refused ??= new Map();
+  }
+
+  /** Returns the relative names of the hidden entries that only the default rule leaves out. */
+  hidden(number: number): Set<string> {
+    return this.#stateOf(number).hidden ??= new Set();
+  }
+
+  /** Counts the hidden entries that are left out of the share at `path`, or of all shares. */
+  countHidden(path?: string): number {
+    const numbers = path === undefined
+      ? this.#folders.numbers
+      : this.#folders.partsAt(path).filter(({ name }) => name === "").map(({ folder }) => folder);
+    return numbers.reduce((sum, number) => sum + this.hidden(number).size, 0);
   }
 
   /** Counts the entries of all folders that cannot be shared, and lists up to `limit` of them. */

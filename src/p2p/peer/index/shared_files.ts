@@ -10,6 +10,7 @@ import {
   hasGrown,
   hasReliableTimestamps,
   type HeldFile,
+  IgnoreRules,
   isSameVersion,
   type Manifest,
   MAX_RESULTS,
@@ -292,6 +293,18 @@ export class SharedFiles implements AsyncDisposable {
   /** Waits until the running scan has finished and its files are hashed, or briefly for large files. */
   settled(): Promise<void> {
     return this.#scans.settled();
+  }
+
+  /** Waits for the running scan, and counts the hidden entries of the share at `path`. */
+  async countHidden(path: string): Promise<number> {
+    await this.#scans.scanned();
+    return this.folders.states.countHidden(path);
+  }
+
+  /** Returns the ignore rules of a shared folder. They read each rules file only once. */
+  createIgnoreRules(folder: number): IgnoreRules {
+    const divided = this.folders.dividedParentOf(folder);
+    return new IgnoreRules(this.#ctx.disk, this.#options.ignore, undefined, divided);
   }
 
   /** Waits for the running scan, and returns the `.troupe` folders in the shared folders. */

@@ -15,7 +15,8 @@ import { FolderMirror } from "../tracker/folder_mirror.ts";
 
 /**
  * Records a tombstone for each copy on an online peer that came from `part` and has no original
- * there now. Call this function after a scan of the folder. Without a tracker, no copy is known.
+ * there now, unless only a default rule excludes its name. Call this function after a scan of the
+ * folder. Without a tracker, no copy is known.
  */
 export async function confirmUnrecordedDeletions(
   context: Pick<DownloadContext, "ctx" | "finder" | "sharedFiles">,
@@ -30,6 +31,7 @@ export async function confirmUnrecordedDeletions(
   });
   const share = index.origins.originOf(folder, 0);
   const isRefused = (name: string): boolean => index.announced(name)?.kind === "refused";
+  const rules = sharedFiles.createIgnoreRules(folder);
   const slicer = new TimeSlicer(clock);
   for (const copy of mirror.copies()) {
     await slicer.yieldIfDue();
@@ -42,6 +44,9 @@ export async function confirmUnrecordedDeletions(
       ? !index.offers(folder, name)
       : origin.by === share.by;
     if (!lacksOriginal) continue;
+    if (await rules.isIgnoredByDefault(folders.root(folder), name, copy.kind === "folder")) {
+      continue;
+    }
     const deletedAt = Math.floor(clock.wall());
     // Supersede the record of an unportable move, which some followers do not act on.
     const moved = tombstones.get(name).find((each) =>

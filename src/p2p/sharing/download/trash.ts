@@ -98,11 +98,8 @@ export class Trash {
     using _lock = await this.#lock.acquire(0);
     const disk = this.#disk;
     const top = pathBelow(root, TRASH_FOLDER);
-    if (await disk.stat(top) === undefined) {
-      await disk.makeDirectory(top);
-      // Restrict the trash to its owner, because some files come from private folders.
-      await disk.setMode?.(top, 0o700).catch(ignoreDiskError);
-    }
+    await disk.makeDirectory(pathBelow(root, PRIVATE_FOLDER), { isPrivate: true });
+    await disk.makeDirectory(top);
     const today = formatDay(this.#clock.wall());
     const keptAs = (version: number): string =>
       `${version === 1 ? today : `${today} (${version})`}/${name}`;
@@ -270,12 +267,7 @@ function totalSize(files: readonly TrashedFile[]): number {
   return files.reduce((sum, { size }) => sum + size, 0);
 }
 
-/** Created on first use, because that takes several milliseconds. */
-let calendar: Intl.DateTimeFormat | undefined;
-
 /** Formats a time in milliseconds since the Unix epoch as a UTC date, such as `2026-03-14`. */
 function formatDay(time: number): string {
-  const digits = { year: "numeric", month: "2-digit", day: "2-digit" } as const;
-  calendar ??= new Intl.DateTimeFormat("en-US", { ...digits, timeZone: "UTC" });
-  return calendar.format(time).replace(/(\d+)\/(\d+)\/(\d+)/, "$3-$1-$2");
+  return new Date(time).toISOString().slice(0, 10);
 }

@@ -66,6 +66,8 @@ export interface ScanResult {
   readonly unreadable?: NonFileEntry;
   /** The absolute paths of the `.troupe` folders, which hold partial downloads. */
   readonly privateFolders: readonly string[];
+  /** The relative names of the hidden files and folders that only the default rule leaves out. */
+  readonly hidden: readonly string[];
 }
 
 export interface ScanOptions {
@@ -97,6 +99,7 @@ interface ScanState extends Pick<ScanOptions, "signal" | "rules" | "excludes" | 
   readonly files: FileVersion[];
   readonly others: NonFileEntry[];
   readonly privateFolders: string[];
+  readonly hidden: string[];
   readonly slicer: TimeSlicer;
   /** Reads small files in batches. Undefined if the files must be read one by one. */
   readonly reader: BatchReader | undefined;
@@ -196,7 +199,7 @@ function newWalk(
   const slicer = new TimeSlicer(clock);
   const reader = takeContents && disk.readMany &&
     new BatchReader(disk, clock, slicer, takeContents);
-  const found = { files: [], others: [], privateFolders: [], omitted: [], excess: 0 };
+  const found = { files: [], others: [], privateFolders: [], hidden: [], omitted: [], excess: 0 };
   return { ...options, disk, root, maxFiles, known, slicer, reader, ...found };
 }
 
@@ -207,7 +210,7 @@ function countFiles({ files, reader }: ScanState): number {
 
 /** Files beyond the limit are reported as one rejected entry. */
 function resultOf(
-  { root, files, reader, others, privateFolders, omitted, excess, maxFiles }: ScanState,
+  { root, files, reader, others, privateFolders, hidden, omitted, excess, maxFiles }: ScanState,
 ): ScanResult {
   const refused = others.flatMap(({ file, why }) =>
     why === undefined ? [] : [{ name: escapeName(file.name), why }]
@@ -216,7 +219,8 @@ function resultOf(
     refused.push({ name: escapeName(`${excess} more`), why: `the limit is ${maxFiles} files` });
   }
   const taken = reader?.taken ?? 0;
-  return { root, files, taken, refused, others, truncated: excess > 0, omitted, privateFolders };
+  const truncated = excess > 0;
+  return { root, files, taken, refused, others, truncated, omitted, privateFolders, hidden };
 }
 
 /**
@@ -258,7 +262,12 @@ async function visitEntries(
   const prefix = folder === "" ? "" : `${folder}/`;
   for (let start = 0; start < entries.length; start += READ_BATCH_FILES) {
     const slice = entries.slice(start, start + READ_BATCH_FILES);
-    const { newFiles, knownFiles, rest } = groupEntries(walk, prefix, slice, isIgnored);
+    const { newFiles, knownFiles, rest, hidden } = groupEntries(walk, prefix, slice, isIgnored);
+    for (const { name, kind } of hidden) {
+      if (await walk.rules!.isIgnoredByDefault(walk.root, prefix + name, kind === "directory")) {
+        walk.hidden.push(prefix + name);
+      }
+    }
     if (walk.slicer.isDue(slice.length - rest.length)) await walk.slicer.next();
     walk.signal?.throwIfAborted();
     if (newFiles.length + knownFiles.length > 0) {
@@ -286,6 +295,8 @@ interface EntryGroups {
   readonly knownFiles: KnownFile[];
   /** The entries that are scanned one by one. */
   readonly rest: DirectoryEntry[];
+  /** The ignored entries whose names start with a dot. They are only counted. */
+  readonly hidden: DirectoryEntry[];
 }
 
 /**
@@ -301,15 +312,16 @@ function groupEntries(
   entries: readonly DirectoryEntry[],
   isIgnored: IsIgnored | undefined,
 ): EntryGroups {
-  const groups: EntryGroups = { newFiles: [], knownFiles: [], rest: [] };
+  const groups: EntryGroups = { newFiles: [], knownFiles: [], rest: [], hidden: [] };
   const folderPath = pathBelow(walk.root, prefix);
   let room = walk.reader === undefined ? 0 : walk.maxFiles - countFiles(walk);
   for (const entry of entries) {
     const name = prefix + entry.name;
     if (entry.name === PRIVATE_FOLDER) walk.privateFolders.push(pathBelow(walk.root, name));
     else if (walk.excludes?.(folderPath + entry.name)) continue;
-    else if (isIgnored?.(entry.kind === "directory" ? `${name}/` : name) === true) continue;
-    else if (room > 0 && entry.kind === "file" && whyUnstorable(walk.root, name) === undefined) {
+    else if (isIgnored?.(entry.kind === "directory" ? `${name}/` : name) === true) {
+      if (entry.name.startsWith(".")) groups.hidden.push(entry);
+    } else if (room > 0 && entry.kind === "file" && whyUnstorable(walk.root, name) === undefined) {
       room--;
       const path = folderPath + entry.name;
       const known = walk.known(path);

@@ -403,6 +403,16 @@ describe("troupe up", () => {
     });
   });
 
+  it("says how many hidden entries a share leaves out, and how to include them", async () => {
+    await using dir = await tempDir();
+    await dir.write("app/main.js", "");
+    const { stderr } = await run(["up", "--share", "app"], {
+      cwd: dir.path,
+      started: (cluster) => cluster.hidden = 3,
+    });
+    assert.match(stderr, /app, by peer-1 \(3 hidden entries left out; .* to \.troupeignore\)/);
+  });
+
   it("assigns a plain folder to one peer, and per-peer subfolders to their peers", async () => {
     await using dir = await tempDir();
     const sharing = async (...share: string[]) => {

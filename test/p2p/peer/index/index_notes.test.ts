@@ -103,13 +103,13 @@ test("a deletion survives a restart, and a file that is put back gets a later nu
 });
 
 test("files that were deleted or ignored while the peer was stopped get tombstones", async () => {
-  const machine = await Machine.with({ "a": "a", "b": "b", ".env": "secret" });
+  const machine = await Machine.with({ "a": "a", "b": "b", "env": "secret" });
   await machine.start();
   await machine.stop();
   await machine.disk.remove(`${SHARED}/a`);
-  machine.write(`${SHARED}/.troupeignore`, ".env\nprivate");
+  machine.write(`${SHARED}/.troupeignore`, "env\nprivate");
   machine.write(`${SHARED}/private`, "never shared");
-  assert.deepEqual(deletedNames(await machine.start()), [".env", "a"]);
+  assert.deepEqual(deletedNames(await machine.start()), ["a", "env"]);
 });
 
 test("an unshared or unavailable folder causes no tombstones", async () => {
@@ -269,7 +269,7 @@ test("an index in format 1 is converted, and keeps its sequence numbers and down
 for (const during of ["empty", "absent", "incomplete"] as const) {
   test(`an ignored file stays private while .troupeignore is ${during} during a save`, async () => {
     const rules = `${SHARED}/d/.troupeignore`;
-    const machine = await Machine.with({ "d/e/.env": "x", "d/.troupeignore": "*.log\n.env\n" });
+    const machine = await Machine.with({ "d/e/env": "x", "d/.troupeignore": "*.log\nenv\n" });
     const files = await machine.start();
     const truncate = async (): Promise<void> => {
       if (during === "absent") await machine.disk.remove(rules);
@@ -280,15 +280,15 @@ for (const during of ["empty", "absent", "incomplete"] as const) {
       await machine.scan();
       await machine.wait(MIN_QUIET_MS - 100);
       await machine.scan();
-      assert.equal(sharedNames(files).includes("d/e/.env"), false);
-      machine.write(rules, "*.log\n.env\n");
+      assert.equal(sharedNames(files).includes("d/e/env"), false);
+      machine.write(rules, "*.log\nenv\n");
       await machine.scan();
     }
     await truncate();
     const { unsettled } = await machine.clock.run(files.startScan());
     await machine.wait(unsettled.get(rules)!.wait);
     await machine.scan();
-    assert.equal(sharedNames(files).includes("d/e/.env"), true, "a lasting change applies");
+    assert.equal(sharedNames(files).includes("d/e/env"), true, "a lasting change applies");
   });
 }
 
@@ -297,25 +297,25 @@ test("a stricter ignore rule applies immediately, even if the same save removes 
   const files = await machine.start();
   machine.write(`${SHARED}/.troupeignore`, "b");
   await machine.scan();
-  assert.deepEqual(sharedNames(files), [".troupeignore"]);
+  assert.deepEqual(sharedNames(files), []);
 });
 
 test("the previous rules apply while a program keeps .troupeignore open", async () => {
-  const machine = await Machine.with({ ".env": "x", ".troupeignore": ".env" });
+  const machine = await Machine.with({ "env": "x", ".troupeignore": "env" });
   const files = await machine.start();
   machine.write(`${SHARED}/.troupeignore`, "");
   machine.disk.written.add(`${SHARED}/.troupeignore`);
   await machine.scan();
   await machine.wait(10_000);
   await machine.scan();
-  assert.equal(sharedNames(files).includes(".env"), false);
+  assert.equal(sharedNames(files).includes("env"), false);
 });
 
 test("a peer that starts during a save of .troupeignore waits for the rules", async () => {
-  const machine = await Machine.with({ ".env": "x" });
+  const machine = await Machine.with({ "env": "x" });
   machine.write(`${SHARED}/.troupeignore`, "");
-  machine.clock.setTimeout(() => machine.write(`${SHARED}/.troupeignore`, ".env"), 1_000);
-  assert.deepEqual(sharedNames(await machine.start()), [".troupeignore"]);
+  machine.clock.setTimeout(() => machine.write(`${SHARED}/.troupeignore`, "env"), 1_000);
+  assert.deepEqual(sharedNames(await machine.start()), []);
 });
 
 test("a replaced folder is offline if it is shared again only after the start", async () => {

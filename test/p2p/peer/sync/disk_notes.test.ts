@@ -53,4 +53,31 @@ test("deleting the file that the warning names accepts that the disk is gone", a
   const [, path] = /delete (\S+)/.exec(String((await restartWith(world)).warnings))!;
   await world.cluster.disk(2).direct.remove(path!);
   assert.equal((await restartWith(world)).warnings, undefined);
+  await world.cluster.peer(2).download("a");
+});
+
+test("a download into the empty mount point fails, and succeeds when the disk returns", async () => {
+  await using world = await FoldersWorld.start({ a: "1", b: "2" });
+  const peer = world.cluster.peer(2);
+  await restartWith(world, "stick");
+  await peer.download("a");
+  for (const _ of [1, 2]) {
+    await restartWith(world);
+    await assert.rejects(peer.download("b"), /The disk is not mounted/);
+    await assert.rejects(peer.downloadFolder("/", { follow: true }), /The disk is not mounted/);
+    assert.deepEqual(world.downloads(), {});
+  }
+  mount(world, "stick");
+  await peer.download("b");
+  assert.deepEqual(world.downloads(), { a: "1", b: "2" });
+});
+
+test("a former mount point that has records of downloads stays in use", async () => {
+  await using world = await FoldersWorld.start({ a: "1", b: "2" });
+  const peer = world.cluster.peer(2);
+  await peer.download("a");
+  await restartWith(world, "stick");
+  assert.match(String((await restartWith(world)).warnings), /in the former mount point/);
+  await peer.download("b");
+  assert.deepEqual(world.downloads(), { a: "1", b: "2" });
 });

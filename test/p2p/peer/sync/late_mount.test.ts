@@ -27,6 +27,7 @@ async function checkMountAt(file: string, call: number): Promise<boolean> {
   await cluster.peer(2).download("old");
   await cluster.stop(2);
   mount();
+  await world.forgetDownloadDisk();
   let calls = 0;
   for (const method of METHODS) {
     world.patches.push(patchDisk(world, method as "stat", (original, ...args) => {

@@ -77,6 +77,15 @@ async function startOnEmptyMountPoint(watch: boolean = true): Promise<FoldersWor
   return world;
 }
 
+/** Like `startOnEmptyMountPoint()`, but the peer has no record that the folder had a disk. */
+async function startOnUnknownMountPoint(watch: boolean = true): Promise<FoldersWorld> {
+  const world = await startOnEmptyMountPoint(watch);
+  await world.cluster.stop(2);
+  await world.forgetDownloadDisk();
+  await restart(world);
+  return world;
+}
+
 function mountDownloads({ cluster }: FoldersWorld, device: string | undefined): void {
   cluster.disk(2).mount(cluster.folders(2).downloads, device);
 }
@@ -115,7 +124,7 @@ test("a download keeps the follows and records of a disk that was mounted after 
 });
 
 costly.test("the records of a mounted disk replace the records of the files that it hides", async () => {
-  await using world = await startOnEmptyMountPoint();
+  await using world = await startOnUnknownMountPoint();
   world.save("d/a", "second");
   await world.pass(3_000);
   await world.cluster.peer(2).download("d/a");
@@ -125,7 +134,7 @@ costly.test("the records of a mounted disk replace the records of the files that
 });
 
 test("a follow that ended while its disk was absent does not resume with the disk", async () => {
-  await using world = await startOnEmptyMountPoint();
+  await using world = await startOnUnknownMountPoint();
   await world.cluster.peer(2).downloadFolder("d", { follow: true });
   mountDownloads(world, "other");
   await world.pass(12_000);
@@ -139,7 +148,7 @@ test("a follow that ended while its disk was absent does not resume with the dis
 });
 
 costly.test("a followed folder downloads the files that a mounted disk hides, and is saved there", async () => {
-  await using world = await startOnEmptyMountPoint();
+  await using world = await startOnUnknownMountPoint();
   await world.cluster.peer(2).downloadFolder("f", { follow: true });
   mountDownloads(world, "stick");
   await world.pass(15_000);
@@ -174,7 +183,7 @@ test("a follow that ended while its disk was unmounted stays ended after a resta
 });
 
 test("follows are saved on a mounted disk after its stored jobs were briefly unreadable", async () => {
-  await using world = await startOnEmptyMountPoint();
+  await using world = await startOnUnknownMountPoint();
   let isFailing = false;
   using _patch = patchDisk(
     world,

@@ -1,6 +1,6 @@
-// A recursive `mkdir` that fails instead of looping forever if a folder cannot be created.
+// Creates folders, and closes them to other accounts.
 
-import { existsSync, mkdirSync } from "node:fs";
+import { chmodSync, existsSync, lstatSync, mkdirSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 
 /**
@@ -21,6 +21,29 @@ export function makeFolder(path: string, mode?: number): string | undefined {
   if (first !== undefined) makeOne(first, mode);
   const made = mkdirSync(path, { recursive: true, mode });
   return first ?? made;
+}
+
+/**
+ * Like {@linkcode makeFolder}, but closes `path` to other accounts, also if it exists. Its parents
+ * get the default permissions.
+ */
+export function makePrivateFolder(path: string): void {
+  if (!existsSync(path)) makeFolder(dirname(path));
+  makeFolder(path, 0o700);
+  closeToOthers(path);
+}
+
+/**
+ * Removes the access of other accounts to `folder`, if it exists. Keeps the setgid bit, from which
+ * the files that are created in the folder get their group.
+ */
+export function closeToOthers(folder: string): void {
+  try {
+    const stat = lstatSync(folder, { throwIfNoEntry: false });
+    if (stat?.isDirectory() && (stat.mode & 0o077) !== 0) chmodSync(folder, stat.mode & 0o7700);
+  } catch {
+    // The disk stores no permissions, or the folder belongs to another account.
+  }
 }
 
 /** Returns the topmost folder in `path` that does not exist, or `undefined` if `path` exists. */

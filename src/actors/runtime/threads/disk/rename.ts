@@ -14,7 +14,7 @@ import {
   tryOrDefault,
   UNSUPPORTED_ON_WINDOWS,
 } from "./fs_adapters.ts";
-import { makeFolder } from "./make_folder.ts";
+import { makePrivateFolder } from "./make_folder.ts";
 
 /** The error codes for a file system without links, or a user who may not create them. */
 const NO_LINK_CODES: readonly string[] = [
@@ -60,7 +60,7 @@ export async function renameAcrossDevices(
   }
   const folder = join(dirname(to), PRIVATE_FOLDER);
   const copy = join(folder, basename(from));
-  makeFolder(folder);
+  makePrivateFolder(folder);
   try {
     fs.rmSync(copy, { force: true });
     const copied = statSync(from);

@@ -120,6 +120,11 @@ export class ScanQueue {
     await this.#context.queue.settled(LARGE_FILE_WAIT_MS);
   }
 
+  /** Waits for the running scan, but not for its hashing. */
+  async scanned(): Promise<void> {
+    await this.#lastScan;
+  }
+
   /** Waits for the running scan, and returns the `.troupe` folders in the shared folders. */
   async listPrivateFolders(): Promise<readonly string[]> {
     await this.#lastScan;

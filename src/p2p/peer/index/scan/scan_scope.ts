@@ -67,6 +67,16 @@ export function replaceInScope<T>(
   for (const [name, value] of found) byName.set(name, value);
 }
 
+/** Like {@linkcode replaceInScope}, for a set of names. */
+export function replaceNamesInScope(
+  names: Set<string>,
+  scope: Scope,
+  found: readonly string[],
+): void {
+  for (const name of names) if (isInScope(name, scope)) names.delete(name);
+  for (const name of found) names.add(name);
+}
+
 function isBelow(name: string, scope: Scope): boolean {
   for (let end = name.indexOf("/"); end >= 0; end = name.indexOf("/", end + 1)) {
     if (scope.has(name.slice(0, end))) return true;
