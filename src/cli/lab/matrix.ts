@@ -1,6 +1,7 @@
 // Parses the `--set`, `--matrix` and `--pair` options of `troupe run`, and formats the result table
 // of a matrix.
 
+import type * as Yaml from "yaml";
 import { pluralize, printable } from "../../actors/util/text.ts";
 import type { MatrixTable } from "../../lab/report/matrix.ts";
 import type { MatrixSettings } from "../../lab/run_folder/layout.ts";
@@ -24,27 +25,30 @@ export function parseSetOptions(sets: readonly string[]): MatrixSettings {
   return Object.fromEntries(sets.map((text) => parseAssignment("--set", text)));
 }
 
-/** A quoted string at a position where YAML expects a key or a value. */
-const QUOTED_STRING = /(?<=^\s*|[[{,:]\s*)("(\\.|[^"\\])*"|'([^']|'')*'(?!'))/g;
-const OPENING_QUOTE = /(^|[[{,:])\s*["']/;
-
-/** Splits at commas, except within a value that is a YAML list, mapping or quoted string. */
-function splitValues(text: string): string[] {
-  const values: string[] = [];
-  for (const part of text.split(",")) {
-    values.push(isUnclosed(values.at(-1) ?? "") ? `${values.pop()},${part}` : part);
+/**
+ * Reads `text` as the items of a YAML list, and returns the text of each.
+ *
+ * @throws UsageError if the list is empty or invalid
+ */
+function splitValues(yaml: typeof Yaml, option: string, text: string): string[] {
+  const list = `[${text}]`;
+  const { contents, errors } = yaml.parseDocument<Yaml.YAMLSeq.Parsed>(list);
+  if (errors.length > 0 || !yaml.isSeq(contents) || contents.items.length === 0) {
+    throw new UsageError(
+      `${option} has "${text}", expected YAML values between commas, such as 3,5 or [1,2],[3]`,
+    );
   }
-  return values;
-}
-
-function isUnclosed(value: string): boolean {
-  if (!/^\s*["'[{]/.test(value)) return false;
-  const rest = value.replace(QUOTED_STRING, "");
-  return OPENING_QUOTE.test(rest) || rest.split(/[[{]/).length > rest.split(/[\]}]/).length;
+  // The items of a flow sequence are nodes. The range of a node starts after its tag or anchor.
+  const ends = (contents.items as Yaml.ParsedNode[]).map(({ range }) => range[1]);
+  return ends.map((end, i) => list.slice(ends[i - 1] ?? 1, end).replace(/^\s*,/, "").trim());
 }
 
 /** @throws UsageError if a key is repeated, or the `--pair` lists cannot be zipped */
-export function parseAxes(matrix: readonly string[], pair: readonly string[]): Axis[] {
+export async function parseAxes(
+  matrix: readonly string[],
+  pair: readonly string[],
+): Promise<Axis[]> {
+  const yaml = await import("yaml");
   const keys = new Set<string>();
   const listOf = (option: string, text: string): Axis => {
     const [key, values] = parseAssignment(option, text);
@@ -54,7 +58,7 @@ export function parseAxes(matrix: readonly string[], pair: readonly string[]): A
       );
     }
     keys.add(key);
-    return splitValues(values).map((value) => ({ [key]: value.trim() }));
+    return splitValues(yaml, option, values).map((value) => ({ [key]: value }));
   };
   const axes = matrix.map((text) => listOf("--matrix", text));
   const paired = pair.map((text) => listOf("--pair", text));

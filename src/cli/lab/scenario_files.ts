@@ -5,6 +5,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { isCode, loadScenario, loadsTypeScript } from "../../lab/programs/load_scenario.ts";
 import type { MatrixSettings } from "../../lab/run_folder/layout.ts";
 import type { ReadScenario } from "../../lab/scenario/mod.ts";
+import { parseYamlDocument } from "../../lab/scenario/yaml_values.ts";
 import { combineOverrides } from "../../lab/sweep/overrides.ts";
 import { codeOf, UsageError } from "../errors.ts";
 import { nearest, printable } from "../../actors/util/text.ts";
@@ -72,13 +73,14 @@ export async function readSystemScenario(
  * the code under test, even if a name such as `store.scenario.js` makes it look like a scenario.
  */
 async function withoutSystems(paths: readonly string[]): Promise<string[]> {
+  if (!paths.some(isCode)) return [...paths];
+  const yaml = await import("yaml");
   const systems = new Set<string>();
   for (const path of paths.filter((path) => !isCode(path))) {
     // A file that cannot be read is reported when it is loaded.
-    const text = await readFile(path, "utf8").catch(() => "");
-    const [, ...spellings] = /\bsystem["']?\s*:\s*(?:"(.+?)"|'(.+?)'|([^\s,}]+))/.exec(text) ?? [];
-    const system = spellings.find((spelling) => spelling !== undefined);
-    if (system !== undefined) systems.add(resolve(dirname(path), system));
+    const system: unknown = await readFile(path, "utf8")
+      .then((text) => parseYamlDocument(yaml, text).toJS().system).catch(() => undefined);
+    if (typeof system === "string") systems.add(resolve(dirname(path), system));
   }
   return paths.filter((path) => !systems.has(path));
 }

@@ -110,34 +110,36 @@ function checkLines(
       verdict: verdictOfCounts(one),
       notes: [counts[i]!.padStart(room), ...listCheckMessages(one)],
     })),
-    ...thresholds.map(({ check, label = check, verdict, message, mended }) => ({
-      check: label,
+    ...thresholds.map(({ check, label = check, verdict, message, caveat }) => ({
+      check: printable(label),
       verdict,
-      notes: mended === undefined ? [message] : [message, mended],
+      notes: caveat === undefined ? [message] : [message, caveat],
     })),
   ];
   const width = Math.max(...rows.map(({ check }) => check.length));
   const verdicts = rows.map(({ verdict }) => verdict);
   return rows.map(({ check, verdict, notes }) =>
-    `    ${formatVerdict(verdict, style, verdicts)}  ${check.padEnd(width)}  ${notes.join("  ")}`
+    `    ${formatVerdict(verdict, style, verdicts)}  ${check.padEnd(width)}  ${
+      printable(notes.join("  "))
+    }`
   );
 }
 
 /** Returns the details, such as a multi-line error, of the first failed check that has any. */
 function detailLines({ checks }: Summary): string[] {
   const details = checks.find(({ firstFailure }) => firstFailure?.details)?.firstFailure?.details;
-  return details === undefined ? [] : ["", ...details.split("\n").map((line) => `    ${line}`), ""];
+  return details === undefined
+    ? []
+    : ["", ...details.split("\n").map((line) => `    ${printable(line)}`), ""];
 }
 
 /** Covers the first failure, inconclusive runs, and runs that passed only after a recovery. */
 function listCheckMessages(
-  { firstFailure, undecided = [], mended: recovered = [] }: CheckSummary,
+  { firstFailure, undecided = [], caveats = [] }: CheckSummary,
 ): string[] {
   return [
     ...(firstFailure === undefined ? [] : [`${firstFailure.message} (seed ${firstFailure.seed})`]),
-    ...[...undecided, ...recovered].map(({ message, seeds }) =>
-      `${message} (${formatSeeds(seeds)})`
-    ),
+    ...[...undecided, ...caveats].map(({ message, seeds }) => `${message} (${formatSeeds(seeds)})`),
   ];
 }
 
@@ -243,14 +245,14 @@ function statisticsLines(
     lines.push(`${style.dim("  TOTALS")}   ${calls}   ${pluralize(restarts, "restart")}`);
   }
   if (kinds.length > 0) lines.push(`${style.dim("  MESSAGES")}   per run: ${kinds.join("   ")}`);
-  if (downloads.done + downloads.failed > 0) {
-    const { done, late, failed, unfinished = 0 } = downloads;
+  if (downloads && (downloads.done || downloads.failed || downloads.running)) {
+    const { done, late, failed, running = 0 } = downloads;
     const caveat = late === undefined ? "" : ` (${late} only after "until" undid a fault)`;
-    const counts = [`${done} done${caveat}`, `${failed - unfinished} missing`];
-    if (unfinished > 0) counts.push(`${unfinished} unfinished`);
+    const counts = [`${done} done${caveat}`, `${failed} missing`];
+    if (running > 0) counts.push(`${running} unfinished`);
     lines.push(`${style.dim("  DOWNLOADS")}  ${counts.join(", ")}`);
   }
-  if (spurious.count > 0) {
+  if (spurious?.count) {
     lines.push(`  ${pluralize(spurious.count, "spurious election")} (not caused by a fault)`);
   }
   if (unavailable !== undefined) {
@@ -321,7 +323,7 @@ function outcomeLines(input: SummaryInput, style: Style): string[] {
       ...(summary?.checks ?? []).map(({ check, firstFailure }) => ({ check, ...firstFailure })),
       ...verdict.thresholds,
     ].find(({ check }) => isExpectedFailure(fails, check));
-    return [line, `        ${fails} failed as expected: ${shown?.message}`];
+    return [line, printable(`        ${fails} failed as expected: ${shown?.message}`)];
   }
   return [
     line,
@@ -329,10 +331,12 @@ function outcomeLines(input: SummaryInput, style: Style): string[] {
       `        ${why}`
     ),
     ...(summary?.checks ?? []).flatMap((one) =>
-      listCheckMessages(one).map((reason) => `        ${one.label ?? one.check}: ${reason}`)
+      listCheckMessages(one).map((reason) =>
+        printable(`        ${one.label ?? one.check}: ${reason}`)
+      )
     ),
     ...verdict.thresholds.filter((one) => one.verdict !== "pass").map((one) =>
-      `        ${one.label ?? one.check}: ${one.message}`
+      printable(`        ${one.label ?? one.check}: ${one.message}`)
     ),
     ...(verdict.verdict === "pass"
       ? []

@@ -1,5 +1,6 @@
 // Converts `--policy` and `--param` of `troupe up` to cluster options.
 
+import { parseYamlValue } from "../../lab/scenario/yaml_values.ts";
 import type { ClusterOptions } from "../../p2p/cluster/api.ts";
 import { UsageError } from "../errors.ts";
 import { resolveUserPath } from "../paths.ts";
@@ -25,12 +26,12 @@ export async function resolvePolicyOptions(
 
 /** Reads the value as YAML, so that it means the same as in a scenario file. */
 async function parseParam(text: string): Promise<[name: string, value: unknown]> {
-  const { parse } = await import("yaml");
+  const yaml = await import("yaml");
   const message = `--param is "${text}", expected name=value, such as credit=2 or "ids=[1, 2]"`;
   const at = text.indexOf("=");
   if (at <= 0) throw new UsageError(message);
   try {
-    return [text.slice(0, at).trim(), parse(text.slice(at + 1))];
+    return [text.slice(0, at).trim(), parseYamlValue(yaml, text.slice(at + 1))];
   } catch (cause) {
     throw new UsageError(message, { cause });
   }

@@ -60,7 +60,7 @@ const agreedCheck: Check = {
     const message = `agreed ${Math.round(measured)} ms after ${what}`;
     const recoveryNote = describeForcedRecovery(seen);
     return measured <= limit
-      ? { verdict: "pass", message, ...(recoveryNote && { mended: recoveryNote }), measured, limit }
+      ? { verdict: "pass", message, ...(recoveryNote && { caveat: recoveryNote }), measured, limit }
       : { verdict: "fail", message, measured, limit, culprit: "L1" };
   },
 };
@@ -327,18 +327,22 @@ const statisticCheck: Check = {
 };
 
 /**
- * Makes a run inconclusive if a planned fault was never injected, because such a run proves nothing
- * about that fault. This check runs even if the scenario does not list it.
+ * Makes a run inconclusive if a planned fault was never injected or could not act, because such a
+ * run proves nothing about that fault. This check runs even if the scenario does not list it.
  */
 const faultsFiredCheck = {
   name: "faults-fired",
-  evaluate(schedule: Schedule, fired: readonly FiredFault[]): Omit<CheckResult, "check"> {
+  evaluate(
+    schedule: Schedule,
+    fired: readonly FiredFault[],
+    idle: readonly string[],
+  ): Omit<CheckResult, "check"> {
     const failed = fired.filter((fault) => fault.failed !== undefined);
     const never = schedule.faults.filter(({ id, verb }) =>
       verb !== "undo" &&
       !fired.some(({ planned, failed }) => planned === id && failed === undefined)
     );
-    if (never.length === 0) {
+    if (never.length + idle.length === 0) {
       return {
         verdict: "pass",
         message: `${pluralize(fired.length - failed.length, "fault")} injected`,
@@ -350,7 +354,7 @@ const faultsFiredCheck = {
         error === undefined ? `never fired${describeMissingEvent(when)}` : `failed: ${error}`
       }`;
     });
-    return { verdict: "inconclusive", message: why.join("; ") };
+    return { verdict: "inconclusive", message: [...why, ...idle].join("; ") };
   },
 };
 
@@ -415,7 +419,7 @@ export function excuseIfAllowed(failure: CheckResult, { allow, fails }: Schedule
     check,
     verdict: "pass",
     message: "not required",
-    mended: `allowed to break: ${message}`,
+    caveat: `allowed to break: ${message}`,
   };
 }
 
@@ -424,10 +428,11 @@ export function concludeChecks(
   results: readonly CheckResult[],
   schedule: Schedule,
   fired: readonly FiredFault[],
+  idleFaults: readonly string[] = [],
 ): Judgement {
   const checks = [...results, {
     check: faultsFiredCheck.name,
-    ...faultsFiredCheck.evaluate(schedule, fired),
+    ...faultsFiredCheck.evaluate(schedule, fired, idleFaults),
   }];
   const has = (verdict: Verdict): boolean => checks.some((check) => check.verdict === verdict);
   if (has("fail")) return { verdict: "fail", checks };

@@ -3,7 +3,6 @@
 import { formatBytes } from "../../actors/util/units.ts";
 import type { LineRates } from "../../p2p/cluster/faults/lines.ts";
 import type { Span } from "../scenario/schedule.ts";
-import type { Cuts } from "../scenario/shapes.ts";
 import type { ResolvedFault, Selection } from "../run/faults/resolve_fault.ts";
 import type { NoteDraft } from "./run_notes.ts";
 
@@ -56,26 +55,23 @@ export function describeSkipped([first, ...others]: readonly string[]): NoteDraf
   return { kind: "skipped", text };
 }
 
-/**
- * Finds two actors that a link fault or a partition cannot separate.
- *
- * @param isToAll whether a link fault has all actors as its receivers. Such a fault describes the
- * network between threads, so it is reported only if it reaches no other thread.
- */
-export function* findSharedThread(
-  { verb, peers, with: { cuts, to } }: ResolvedFault,
+/** Finds a receiver of a link fault that shares the thread of a sender. */
+export function* findNeighbor(
+  { peers, with: { to } }: ResolvedFault,
   threadOf: (name: string) => string,
-  isToAll: boolean,
 ): Iterable<NoteDraft> {
-  const links = verb === "link" ? peers.map((from) => [from, to]) : cuts ?? [];
-  for (const [from, receivers] of links as Cuts) {
-    if (isToAll && receivers.some((name) => threadOf(name) !== threadOf(from))) continue;
-    const neighbor = receivers.find((name) => name !== from && threadOf(name) === threadOf(from));
+  for (const from of peers) {
+    const neighbor = (to as readonly string[])
+      .find((name) => name !== from && threadOf(name) === threadOf(from));
     if (neighbor === undefined) continue;
-    const text = `did not affect messages from "${from}" to "${neighbor}", because they share a ` +
-      'thread. Start each actor with placement: "thread".';
+    const text = `did not affect ${describeNeighbors(from, neighbor)}`;
     return yield { kind: "shared-thread", text };
   }
+}
+
+export function describeNeighbors(from: string, to: string): string {
+  return `messages from "${from}" to "${to}", because they share a thread. ` +
+    'Start each actor with placement: "thread".';
 }
 
 /**

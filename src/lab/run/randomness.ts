@@ -43,3 +43,8 @@ export function nextOnGrid(time: number): number {
 export function roundToGrid(time: number): number {
   return Math.round(time * GRID_STEPS_PER_MS) / GRID_STEPS_PER_MS;
 }
+
+/** Returns the fraction of a heartbeat interval by which time 0 follows a cluster's first election. */
+export function samplePhase(seed: string): number {
+  return keyedRandom(seed).stream("phase").next();
+}

@@ -25,6 +25,8 @@ export interface FaultInjector {
 export interface Findings {
   readonly checks: readonly CheckResult[];
   readonly stats: RunStats;
+  /** A sentence for each fault that was injected, but could not act. */
+  readonly idleFaults?: readonly string[];
   /** The milliseconds for which the main thread of a live cluster could not run. */
   readonly stalledMs?: number;
 }

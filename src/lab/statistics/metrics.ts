@@ -197,10 +197,10 @@ export const METRICS: readonly Metric[] = [
     "downloads.failed",
     "count",
     "failed downloads",
-    ({ downloads: { failed, unfinished = 0 }, system }) => {
+    ({ downloads: { failed, running = 0 }, system }) => {
       if (system !== undefined) return NO_SAMPLES;
-      // The saved count includes the unfinished downloads, which could still fail.
-      return unfinished > 0 ? { values: [], unfinished: [failed - unfinished] } : finished(failed);
+      // A running download could still fail.
+      return running > 0 ? { values: [], unfinished: [failed] } : finished(failed);
     },
   ),
   defineMetric("download.time", "ms", "time from the request of a download until it completes"),

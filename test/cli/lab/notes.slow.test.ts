@@ -26,7 +26,7 @@ async function withScenario(text: string) {
   return { dir, troupe, report, [Symbol.asyncDispose]: () => dir[Symbol.asyncDispose]() };
 }
 
-function count(text: string, phrase: string = "did not affect any link"): number {
+function count(text: string, phrase: string = "could not be injected"): number {
   return text.split(phrase).length - 1;
 }
 
@@ -47,7 +47,10 @@ test("a matrix, its shard and --reuse show a shared note once, also in the repor
     assert.deepEqual([count(text), count(text, "This shard has only 2 of the 4 runs")], [1, 1]);
   }
   const reused = await lab.troupe(`${matrix} --reuse`);
-  assert.match(reused, /Reused [1-8] of 16 runs[^]*\n! peers=3: In 4 of 4 runs, .* any link/);
+  assert.match(
+    reused,
+    /Reused [1-8] of 16 runs[^]*\n! peers=3: In 4 of 4 runs, .* affects no link/,
+  );
   for (const text of [reused, await lab.troupe("show --matrix"), await lab.report()]) {
     assert.deepEqual([count(text), count(text, "This shard")], [1, 0]);
   }

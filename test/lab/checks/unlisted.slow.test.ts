@@ -26,7 +26,7 @@ test("a broken invariant fails a run although expect does not list it", async ()
 test("expect.allow lets an invariant break, and the result still shows it", async () => {
   const { schedule, result, check } = await run("expect: { allow: [single-server] }");
   assert.equal(result.verdict, "pass");
-  assert.match(check?.mended ?? "", /^allowed to break: .*both served/);
+  assert.match(check?.caveat ?? "", /^allowed to break: .*both served/);
   assert.deepEqual((await parseScenario(await writeYaml(schedule))).schedule, schedule);
   await assert.rejects(run("expect: { allow: [agreed] }"), { code: "scenario" });
 });
@@ -40,7 +40,7 @@ test("agreed does not blame an active fault when the run ends right after an ele
   for (let seed = 1; seed <= budget(6, 20); seed++) {
     const { result } = await program.run({ seed, mode: "sim" });
     assert.deepEqual(
-      result.checks.filter(({ mended }) => mended !== undefined),
+      result.checks.filter(({ caveat }) => caveat !== undefined),
       [],
       `seed ${seed}`,
     );

@@ -9,31 +9,14 @@ import { play } from "../run/faults/support.ts";
 const CALM = "tracker: 1, timers: { heartbeat: 500ms, timeout: 2s..3s }";
 const listNotes = ({ notes = [] }: RunResult) => notes.map(({ message }) => message);
 
-test("a note names the searching peers that were down, and the group without them", async () => {
+test("the searches of a peer that is down count neither as failures nor as samples", async () => {
   const { result } = await play(
     ["at: 100ms, do: crash, who: 3, stay: true"],
     `cluster: { peers: 3, ${CALM} }\nwork: [{ at: 500ms, do: search, who: all }]`,
   );
-  assert.deepEqual(listNotes(result), [
-    "1 of 3 searches failed because the searching peer was down: peer-3. To leave out those " +
-    "peers, select searches:failed(not 3) and search.time(not 3).",
-  ]);
-  assert.deepEqual(findMetric("searches:failed(not 3)").samples(result).values, [0]);
-  const countNotes = (...measure: string[]) => summarise([result], {}, measure).notes.length;
-  assert.equal(countNotes("searches:failed(not 3)", "search.time(1).mean", "failover"), 0);
-  assert.equal(countNotes("searches:failed(not 3)", "search.time.mean"), 1);
-  assert.equal(countNotes("searches:failed(not 2)"), 1);
-});
-
-test("the note suggests other targets if every searching peer was down", async () => {
-  const { result } = await play(
-    ["at: 100ms, do: crash, who: 3, for: 1s"],
-    `cluster: { peers: 3, ${CALM} }\nwork: [{ at: 500ms, do: search, who: 3 }]`,
-  );
-  assert.match(
-    listNotes(result).join(),
-    /down: peer-3\. .* set "who" to \[tracker, followers\]\.$/,
-  );
+  assert.deepEqual(findMetric("searches:failed").samples(result).values, [0]);
+  const { values, unfinished } = findMetric("search.time").samples(result);
+  assert.deepEqual([values.length, unfinished, listNotes(result)], [2, [], []]);
 });
 
 test("a search on a peer that its supervisor restarts waits, and has no note", async () => {
@@ -66,8 +49,11 @@ costly.test("a download that the end of the run cuts off is unfinished, and has 
     [],
     `cluster: { peers: 2, ${CALM}, ${FILES}, lines: [{ up: 200KiB/s }] }\n${DOWNLOAD}`,
   );
-  assert.deepEqual(result.stats.downloads, { done: 0, failed: 1, unfinished: 1, bytes: 0 });
-  assert.equal(summarise([result, result]).downloads.unfinished, 2);
+  assert.deepEqual(result.stats.downloads, { done: 0, failed: 0, running: 1, bytes: 0 });
+  for (const name of ["downloads.failed", "downloads.failed(1..2)"]) {
+    assert.deepEqual(findMetric(name).samples(result), { values: [], unfinished: [0] });
+  }
+  assert.equal(summarise([result, result]).downloads?.running, 2);
   assert.match(listNotes(result).join(), /^the run ended with 1 download unfinished.*"until"/);
   const report = renderHtml({ ...sampleInput(1), results: [result] });
   assert.match(report, />1 of 1 download unfinished</);

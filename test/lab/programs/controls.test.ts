@@ -91,16 +91,12 @@ test("fault() takes a file's keys without `with`, and can undo an earlier fault"
   assert.deepEqual([loss, duplication, Math.round(undoneAt!)], [0.1, 0.05, 100]);
 });
 
-test("the methods for faults warn about a misspelled option or target", async () => {
-  const warnings = await warningsIn(() =>
-    run({}, async (c) => {
-      await c.pause(["peer-1", "per-2"], { for: 1, aslep: true } as object);
-      await c.partition.halves({ foor: "1s" } as object);
-    })
-  );
-  const suggestions = warnings.map((warning) => /did you mean "(.*)"/i.exec(warning)?.[1]);
-  assert.deepEqual(suggestions, ["asleep", undefined, "for"]);
-  assert.match(warnings[1]!, /who\[1\] is "per-2"/);
+test("the methods for faults reject a misspelled option or target", async () => {
+  await run({}, async (c) => {
+    await assert.rejects(c.pause("peer-1", { for: 1, aslep: true } as object), /mean "asleep"/);
+    await assert.rejects(c.pause(["peer-1", "per-2"]), /who\[1\] is "per-2"/);
+    await assert.rejects(c.partition.halves({ foor: "1s" } as object), /mean "for"/);
+  }).then(({ verdict, fired }) => assert.deepEqual([verdict, fired], ["pass", []]));
 });
 
 test("expect() reads a limit as a threshold of a file does", async () => {

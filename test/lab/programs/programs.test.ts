@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Controls, type RunResult, scenario } from "../../../src/lab.ts";
 import { readParams } from "../../../src/lab/programs/params.ts";
+import { nextEvent } from "../../../src/mod.ts";
 import { findMetric } from "../../../src/lab/statistics/mod.ts";
 import { warningsIn } from "../../support/spelling.ts";
 
@@ -28,20 +29,36 @@ test("a program's own searches count once each, like those of its actions", asyn
   });
   assert.equal(result.verdict, "pass", JSON.stringify(result.checks));
   assert.equal(result.stats.samples!["search.time"].values.length, 2);
-  assert.deepEqual(findMetric("searches:failed(2)").samples(result).values, [1]);
+  assert.deepEqual(findMetric("searches:failed(2)").samples(result).values, [0]);
 });
 
-test("await c.do() returns at once, with a warning that names c.until.done()", async () => {
-  assert.deepEqual(await warningsIn(() => run((c) => void c.do("search"))), []);
-  let waited;
-  const warnings = await warningsIn(() =>
-    run(async (c) => {
-      await c.do("search");
-      waited = c.now;
-    })
-  );
-  assert.equal(waited, 0);
-  assert.match(warnings.join(), /^await c\.do\(\) does not wait.*c\.until\.done\(\)/);
+test("await c.do() fails the run, and names c.until.done()", async () => {
+  const { verdict, checks } = await run(async (c) => await c.do("search"));
+  assert.equal(verdict, "fail");
+  assert.match(checks[0]!.message, /^c\.do\(\) cannot be awaited.*done\(\).*\(programs\.test\./);
+});
+
+test("c.until.event() waits for the event that a function accepts", async () => {
+  const result = await run(async (c) => {
+    const down = c.until.event("peer.down", { where: ({ data }) => data.peer === "peer-2" });
+    await c.crash(1, { for: "100ms" });
+    await c.sleep("500ms");
+    await c.crash(2, { for: "100ms" });
+    assert.equal((await down).peer, "peer-2");
+  });
+  assert.equal(result.verdict, "pass", JSON.stringify(result.checks));
+});
+
+test("c.until.event() and nextEvent() reject a filter that would match every event", async () => {
+  const result = await run(async (c) => {
+    for (const where of [new Map([["peer", "peer-9"]]), () => Promise.resolve(false), 7]) {
+      const options = { where } as object;
+      const expected = { code: "invalid_option", field: "where" };
+      await assert.rejects(c.until.event("message.sent", options), expected);
+      await assert.rejects(nextEvent(c.cluster, "message.sent", options), expected);
+    }
+  });
+  assert.equal(result.verdict, "pass", JSON.stringify(result.checks));
 });
 
 test("c.until.done() waits for every action, including later arrivals", async () => {

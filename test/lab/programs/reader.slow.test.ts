@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { type Controls, parseScenario } from "../../../src/lab.ts";
 import type { LinkArguments } from "../../../src/lab/programs/arguments.ts";
 import { ProgramReader } from "../../../src/lab/programs/reader.ts";
+import { findEntryMistakes } from "../../../src/lab/scenario/check_semantics.ts";
 import { jsonSchema } from "../../../src/lab/scenario/file_schema.ts";
 import { type ScenarioFile, toSchedule } from "../../../src/lab/scenario/mod.ts";
 import { warningsIn } from "../../support/spelling.ts";
@@ -30,6 +31,15 @@ interface Node {
 const SCHEMA: Node = jsonSchema();
 const TRIGGER_KEYS = ["at", "when", "from", "until"];
 const TEXTS = ["20ms..30ms", "20ms", "1KiB..2KiB", "10%"];
+
+/** The keys without which a fault or an action is a mistake. */
+const EFFECTS: Record<string, Values> = {
+  link: { loss: "10%" },
+  clock: { skew: "20ms" },
+  bandwidth: { up: 2 },
+  resign: { who: "tracker" },
+  limit: { uploads: 2 },
+};
 
 function resolve(node: Node): Node {
   return node.$ref === undefined ? node : resolve(SCHEMA.$defs![node.$ref.split("/").at(-1)!]!);
@@ -63,7 +73,8 @@ function listCases(given: Node): Case[] {
   if (node.items) {
     return listCases(node.items).map((one) => ({ ...one, create: (keys) => [one.create(keys)] }));
   }
-  const create = (keys: Values): Values => ({ ...createSample(node) as Values, ...keys });
+  const base = createSample(node) as Values;
+  const create = (keys: Values): Values => ({ ...base, ...EFFECTS[`${base?.["do"]}`], ...keys });
   return Object.entries(node.properties ?? {})
     .filter(([key]) => key !== "do" && !TRIGGER_KEYS.includes(key))
     .flatMap(([key, inner]) => [
@@ -99,20 +110,16 @@ function readAsProgram(part: Part, { do: word, ...keys }: Values): Values {
   return part === "work" ? reader.readWork(`${word}`, keys) : reader.readFault(`${word}`, keys);
 }
 
-/** Returns the error or the warnings that a program gets for `entry`. */
-async function listComplaints(part: Part, entry: Values): Promise<string[]> {
-  try {
-    return await warningsIn(() => readAsProgram(part, entry));
-  } catch (error) {
-    return [(error as Error).message];
-  }
-}
-
 for (const part of ["cluster", "faults", "work"] as const) {
   test(`a program reads every key of ${part} as a file does, also in a schedule's form`, () => {
     assert.ok(casesOf(part).length > 20);
     for (const { key, sample, create } of casesOf(part)) {
       const entry = create({ [key]: sample });
+      const file = { until: Infinity, ...toFile(part, entry) };
+      if (findEntryMistakes(file).some(({ harmless }) => !harmless)) {
+        assert.throws(() => readAsProgram(part, entry), JSON.stringify(entry));
+        continue;
+      }
       const read = readAsFile(part, entry);
       assert.deepEqual(readAsProgram(part, entry), read, JSON.stringify(entry));
 
@@ -140,23 +147,25 @@ for (const part of ["cluster", "faults", "work"] as const) {
     }
   });
 
-  test(`a program gets a suggestion for every misspelled key of ${part}`, async () => {
+  test(`a program gets a suggestion for every misspelled key of ${part}`, () => {
     const cases = new Map(casesOf(part).reverse().map((one) => [one.key, one]));
     for (const [key, { sample, create }] of cases) {
       const typo = key + key.at(-1);
-      const complaints = await listComplaints(part, create({ [typo]: sample }));
-      assert.match(complaints.join(), new RegExp(`"${typo}" - did you mean "${key}"`));
+      assert.throws(
+        () => readAsProgram(part, create({ [typo]: sample })),
+        new RegExp(`"${typo}" - did you mean "${key}"`),
+      );
     }
   });
 }
 
-test("a program is warned that a trigger or a run's own option has no effect", async () => {
+test("a program cannot pass a trigger or a run's own option", () => {
   for (const key of TRIGGER_KEYS) {
     for (const [part, word] of [["faults", "crash"], ["work", "refresh"]] as const) {
-      assert.match((await listComplaints(part, { do: word, [key]: "1s" })).join(), /is ignored/);
+      assert.throws(() => readAsProgram(part, { do: word, [key]: "1s" }), /at once, so it has no/);
     }
   }
-  assert.match((await listComplaints("cluster", { seed: 1 })).join(), /"seed" is ignored/);
+  assert.throws(() => readAsProgram("cluster", { seed: 1 }), /has no "seed"/);
 });
 
 test("a program keeps the values that a file cannot express", async () => {

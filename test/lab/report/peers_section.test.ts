@@ -124,7 +124,7 @@ test("unfinished and failed downloads stand beside the verdict of a passing run"
     renderHtml({ ...input, verdict: "pass" }),
     />PASS<\/strong>\s*<strong[^>]*>1 of 2 downloads unfinished</,
   );
-  const stats = { ...result.stats, downloads: { done: 1, failed: 3, unfinished: 1, bytes: 0 } };
+  const stats = { ...result.stats, downloads: { done: 1, failed: 2, running: 1, bytes: 0 } };
   assert.match(
     renderHtml({ ...input, results: [{ ...result, stats }] }),
     />2 of 4 downloads failed<\/strong>\s*<strong[^>]*>1 of 4 downloads unfinished</,

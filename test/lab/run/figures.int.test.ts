@@ -27,10 +27,24 @@ for (
       `faults: [{ at: 110ms, who: tracker, do: ${fault} }]\nuntil: 1500ms`,
     );
     assert.deepEqual([failovers.map(({ at }) => at), spurious], [[110], 0]);
-    assertBetween(failovers[0]!.all, 135, 150);
-    assertBetween(unavailable, 135, 150);
+    // The successor waits 150 ms from the last heartbeat, which is up to 50 ms before the fault.
+    assertBetween(failovers[0]!.all, 100, 155);
+    assertBetween(unavailable, failovers[0]!.win - 1, failovers[0]!.all + 1);
   });
 }
+
+test("a crash at a fixed time meets every phase of the heartbeat", async () => {
+  const times: number[] = [];
+  for (let seed = 1; seed <= 30; seed++) {
+    const text =
+      "cluster: { peers: 3 }\nfaults: [{ at: 200ms, do: crash, who: tracker }]\nuntil: 500ms";
+    times.push((await run(text, seed)).failovers[0]!.detect);
+  }
+  // The last heartbeat is 0 to 50 ms before the crash, and the successor's timeout is 150 ms.
+  assertBetween(Math.min(...times), 100, 110);
+  assertBetween(Math.max(...times), 140, 151);
+  assertBetween(times.reduce((sum, ms) => sum + ms) / times.length, 118, 132);
+});
 
 test("an isolated follower hides no failover", async () => {
   const crash = "{ at: every 600ms, do: crash, who: tracker }";
@@ -79,7 +93,7 @@ for (const first of ["pause", "partition"]) {
   test(`a failover starts at a ${first} of the tracker, not at its later crash`, async () => {
     const { failovers } = await run(`faults:
   - { at: 110ms, do: ${first}, who: tracker, for: 500ms }
-  - { at: 240ms, do: crash, who: tracker }
+  - { at: 200ms, do: crash, who: tracker }
 until: 1s`);
     assert.deepEqual(failovers.map(({ at }) => at), [110]);
   });

@@ -21,13 +21,14 @@ for (const [text, message] of Object.entries(ERRORS)) {
   test(`parseScenario() explains ${text}`, () => assert.rejects(parse(text), { message }));
 }
 
-test("parseScenario() warns of a line that affects no peer", async () => {
+test("parseScenario() rejects a line that affects no peer", async () => {
   const check = (lines: string) => listWarnings(`cluster: { peers: 3, lines: [${lines}] }`);
-  assert.match(await check("{ who: [], up: 1MiB/s }"), /^cluster.lines\[0\].who is empty.*$/);
-  assert.match(
-    await check("{ who: 1..2, up: 1MB, down: 1MB }, { who: 1, up: 2MB }, { who: 2, up: 2MB }"),
-    /^cluster.lines\[0\].up has no effect.*$/,
+  await assert.rejects(check("{ who: [], up: 1MiB/s }"), /cluster.lines\[0\].who is empty/);
+  await assert.rejects(
+    check("{ who: 1..2, up: 1MB, down: 1MB }, { who: 1, up: 2MB }, { who: 2, up: 2MB }"),
+    /cluster.lines\[0\].up has no effect/,
   );
+  assert.match(await check("{ up: 1MB }, { who: 1..3, up: 2MB }"), /up has no effect/);
   assert.equal(await check("{ up: 1MB }, { who: 1, up: 2MB }, { down: 1MB }"), "");
 });
 
@@ -44,10 +45,10 @@ test("createCluster() warns of a line that a later entry replaces", async () => 
   assert.match(warnings.join("\n"), /^.*lines\[1\].down has no effect.*$/);
 });
 
-test("parseScenario() warns if several peers are to win one campaign", async () => {
+test("parseScenario() rejects a campaign that several peers are to win", async () => {
   const check = (keys: string) => listWarnings(`faults: [{ at: 1s, do: campaign, ${keys} }]`);
   for (const who of ["[1, 2]", "2..3", "followers"]) {
-    assert.match(await check(`who: ${who}, win: true`), /become the tracker in turn/);
+    await assert.rejects(check(`who: ${who}, win: true`), /become the tracker in turn/);
     assert.equal(await check(`who: ${who}`), "");
   }
   for (const who of ["2", "[2]", "follower"]) {

@@ -34,22 +34,13 @@ test("cluster.limits rejects a rate of zero, in bits or per minute", async () =>
   }
 });
 
-test("cluster.limits reads kb/s as kilobits, and warns about every lowercase unit", async () => {
-  const rates = {
-    "500kb/s": 62_500,
-    "500 kb / s": 62_500,
-    "1mb/s": 1e6,
-    "500kB/s": 5e5,
-    "9b/s": 9,
-  };
-  for (const [rate, expected] of Object.entries(rates)) {
-    const { schedule, warnings } = await parseScenario(
-      `scenario: a\ncluster: { limits: { down: ${rate} } }`,
-    );
-    assert.equal(schedule.cluster.limits?.downBytesPerSecond, expected);
-    const warned = warnings.some(({ message }) => message.includes(`read as ${expected} bytes`));
-    assert.equal(warned, /[km]b/.test(rate), rate);
+test("a rate with a lowercase b is rejected, because it can mean bits or bytes", async () => {
+  const parse = (rate: string) =>
+    parseScenario(`scenario: a\ncluster: { limits: { down: ${rate} } }`);
+  for (const rate of ["500kb/s", "500 kb / s", "1mb/s", "8Mb/s", "1Mib/s", "100..500kb/s"]) {
+    await assert.rejects(parse(rate), /expected a positive rate in bytes per second/, rate);
   }
+  assert.equal((await parse("500kB/s")).schedule.cluster.limits?.downBytesPerSecond, 500_000);
 });
 
 test("the keys upload and download get a hint that distinguishes the rate from the count", async () => {

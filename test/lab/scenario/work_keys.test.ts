@@ -68,7 +68,6 @@ costly.test("a wrong value gets an error that names its key", async () => {
 
 test("values that were probably not intended get a warning", async () => {
   const cases = [
-    ["do: limit, up: 100..500kb/s", /up: 100..500kb\/s is read as 12500 to 62500 bytes/],
     ["do: download, arrivals: { interval: 2 }", /interval is 2, which is read as milliseconds/],
     ["do: download, arrivals: { interval: 5s }", /may last until about 16s/],
     ["do: download, who: all, leave: true", /loses its quorum.*cluster\.voters/, "{}"],

@@ -108,13 +108,21 @@ test("a schedule that has lost the action of a group is still written as a valid
   assert.deepEqual(shrunk.schedule.measure, ["bytes(stuck)"]);
 });
 
-test("parseScenario() warns of a group whose peers do not exist", async () => {
-  const { warnings } = await parseScenario(`
-scenario: absent peers
-measure: [bytes(0), bytes(5..9)]
-expect: { stats: { downloads.failed(2+6): "== 0" } }`);
+test("a group whose peers do not exist has no samples, and cannot have a threshold", async () => {
+  const text = `scenario: absent peers
+cluster: { peers: 2, files: { per-peer: 1, size: 1KiB } }
+work: [{ at: 0s, do: download, who: 1 }]
+until: 200ms
+measure: [downloads(7), downloads(2..9)]`;
+  const { schedule, warnings } = await parseScenario(text);
   assert.deepEqual(warnings.map(({ message }) => message), [
-    '"0" in "bytes(0)" matches no peer. Use peers within 1..5.',
-    '"6" in "downloads.failed(2+6)" matches no peer. Use peers within 1..5.',
+    '"7" in "downloads(7)" matches no peer. Use peers within 1..2.',
   ]);
+  const result = await runSchedule(schedule, { seed: 1, mode: "sim" });
+  const samples = schedule.measure!.map((name) => findMetric(name).samples(result).values);
+  assert.deepEqual(samples, [[], [0]]);
+  await assert.rejects(
+    parseScenario(`${text}\nexpect: { stats: { downloads.failed(2+6): "== 0" } }`),
+    /"6" in "downloads.failed\(2\+6\)" matches no peer/,
+  );
 });

@@ -112,23 +112,23 @@ describe("summarise()", () => {
   });
 
   it("takes linear time in the number of runs", () => {
-    const mended = { check: "agreed", verdict: "pass", message: "", mended: "at the end" } as const;
-    const one = result(1, [], { checks: [mended] });
+    const caveat = { check: "agreed", verdict: "pass", message: "", caveat: "at the end" } as const;
+    const one = result(1, [], { checks: [caveat] });
     const began = process.cpuUsage();
     const { checks } = summarise(Array.from({ length: 100_000 }, () => one));
     const { user, system } = process.cpuUsage(began);
-    assert.equal(checks[0]!.mended![0]!.seeds.length, 100_000);
+    assert.equal(checks[0]!.caveats![0]!.seeds.length, 100_000);
     assert.ok(user + system < 10e6, `${(user + system) / 1e6} s of processor time`);
   });
 
   it("merges the reasons that differ only in a duration", () => {
     const notes = ["down for 80 ms after f1", "down for 9 ms after f2", "down for 700 ms after f1"];
     const { checks } = summarise(
-      notes.map((mended, seed) =>
-        result(seed, [], { checks: [{ check: "agreed", verdict: "pass", message: "", mended }] })
+      notes.map((caveat, seed) =>
+        result(seed, [], { checks: [{ check: "agreed", verdict: "pass", message: "", caveat }] })
       ),
     );
-    assert.deepEqual(checks[0]!.mended, [
+    assert.deepEqual(checks[0]!.caveats, [
       { message: "down for 80 to 700 ms after f1", seeds: ["0", "2"] },
       { message: "down for 9 ms after f2", seeds: ["1"] },
     ]);

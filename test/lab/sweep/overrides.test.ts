@@ -45,11 +45,17 @@ test("if two --set options assign one key, the later one wins", async () => {
   assert.deepEqual(await paramsWith({ ...outer, ...inner }, {}), { retry: { tries: 1 } });
 });
 
-test("a value of a matrix wins over --set, whichever is nested in the other", async () => {
+test("a varied key wins over a mapping of --set", async () => {
   const set = { "params.retry.tries": "7", params: "{ retry: { tries: 8, pause: 9 } }" };
   const retry = { tries: 1, pause: 9 };
   assert.deepEqual(await paramsWith(set, { "params.retry.tries": "1" }), { retry });
-  assert.deepEqual(await paramsWith(set, { "params.retry": JSON.stringify(retry) }), { retry });
+});
+
+test("--set of a key that a varied mapping contradicts is rejected", async () => {
+  await assert.rejects(
+    paramsWith({ "params.retry.tries": "7" }, { "params.retry": "{ tries: 1, pause: 9 }" }),
+    /params\.retry\.tries has its own option, but params\.retry=.* also sets it/,
+  );
 });
 
 test("a key can repeat its value in a mapping, to get a column of its own", async () => {
@@ -60,10 +66,10 @@ test("a key can repeat its value in a mapping, to get a column of its own", asyn
 test("two axes that assign different values to one key are rejected", async () => {
   await assert.rejects(
     combineOverrides({}, { "params.retry.tries": "1", params: "{ retry: { tries: 2 } }" }),
-    /params\.retry\.tries is varied, but params=.* also sets it/,
+    /params\.retry\.tries has its own option, but params=.* also sets it/,
   );
   await assert.rejects(
     combineOverrides({}, { faults: "[{ at: 1s }]", "faults.0.at": "2s" }),
-    /faults\.0\.at is varied/,
+    /faults\.0\.at has its own option/,
   );
 });

@@ -27,13 +27,19 @@ test("shards are disjoint, complete, and balanced in total and within each setti
   }
 });
 
-test("--matrix keeps the commas of lists, mappings and quoted strings", () => {
-  const samples = ["1", "it's", "a[", "[a,b]", "[[1,2],[]]", "{a: 1, b: [2,3]}", "[it's,b]"]
+test("--matrix keeps the commas of lists, mappings and quoted strings", async () => {
+  const samples = ["1", "it's", "!!str 1", "[a,b]", "[[1,2],[]]", "{a: 1, b: [2,3]}", "[it's,b]"]
     .concat('"a,b"', "'a'',b'", '"a\\",b"', '["],",x]', "{a: '},'}");
   const random = keyedRandom("matrix values");
   for (let round = 0; round < 200; round++) {
     const values = Array.from({ length: 3 }, () => samples[random.below(samples.length)]);
-    assert.deepEqual(parseAxes([`key=${values}`], []), [values.map((key) => ({ key }))]);
+    assert.deepEqual(await parseAxes([`key=${values}`], []), [values.map((key) => ({ key }))]);
+  }
+});
+
+test("--matrix rejects values that are not a list", async () => {
+  for (const values of ["", "1,,2", "[1,2", "1],[2", '"a,b']) {
+    await assert.rejects(parseAxes([`key=${values}`], []), /expected YAML values/, values);
   }
 });
 

@@ -280,7 +280,7 @@ test("a result that cannot be written stops the sweep without a verdict", {
 
 test("a setting that throws keeps the earlier settings, and leaves no folder of a later one", async () => {
   await using dir = await createProject(WITHOUT_THRESHOLD);
-  const axes = parseAxes(["params.size=1,2,3"], []);
+  const axes = await parseAxes(["params.size=1,2,3"], []);
   const plan = await planSweep(["s.yaml"], { cwd: dir.path, axes, set: {}, runs: 2 });
   const reported: string[] = [];
   const ignore = (): void => {};

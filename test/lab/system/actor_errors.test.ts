@@ -9,11 +9,49 @@ import { describeError, findPlace } from "../../../src/lab/system/actor_errors.t
 import { runChain } from "./chain_support.ts";
 
 const LISTED = "until: 200ms\nexpect: { always: [no-errors] }";
+const ALLOWED = "until: 200ms\nexpect: { allow: [no-errors] }";
 const TYPO =
   /TypeError: .*missing is not a function \((the thread of n1|n3) at \S+\.[jt]s:\d+:\d+\)/;
 
-test("an actor's error is a note of the summary and of fuzz, and keeps the verdict", async () => {
-  const { result } = await runChain({ mistake: "typo" });
+test("an actor's error fails a run that does not list no-errors", async () => {
+  const { result, check } = await runChain({ mistake: "typo" });
+  assert.equal(result.verdict, "fail");
+  assert.match(check("no-errors")!.message, TYPO);
+  assert.deepEqual(summarise([result]).notes, []);
+});
+
+test("a call that fails after a fault is only a note", async () => {
+  const faults = [
+    "do: crash, who: n1, for: 150ms",
+    "do: pause, who: n1, for: 150ms",
+    "do: link, who: n3, to: n1, block: true",
+  ];
+  for (const fault of faults) {
+    for (const calls of ["n1", "head"]) {
+      const text = `until: 300ms\nfaults: [{ at: 25ms, ${fault} }]`;
+      const { result, check } = await runChain({ calls, latency: 1 }, text);
+      assert.equal(check("no-errors")?.verdict, "pass", `${fault}: ${calls}`);
+      assert.match(summarise([result]).notes.join(), /actors crashed with 1 failed call, first/);
+    }
+  }
+});
+
+test("a failed call is an error without a fault, or if no actor ever had the name", async () => {
+  const fault = "faults: [{ at: 25ms, do: pause, who: n2, for: 10ms }]";
+  for (
+    const [params, more] of [
+      [{ calls: "n1", latency: 30 }, ""],
+      [{ calls: "n9", latency: 1 }, fault],
+      [{ calls: "n9", waits: true, latency: 1 }, fault],
+    ] as const
+  ) {
+    const { check } = await runChain(params, `until: 400ms\n${more}`);
+    assert.equal(check("no-errors")?.verdict, "fail", JSON.stringify(params));
+  }
+});
+
+test("an allowed error is a note of the summary and of fuzz", async () => {
+  const { result } = await runChain({ mistake: "typo" }, ALLOWED);
   assert.equal(result.verdict, "pass");
   const results = [(await runChain({})).result, { ...result, seed: "7" }, result];
   const [note = ""] = summarise(results).notes;
@@ -37,13 +75,13 @@ test("no-errors fails once for an error in a method or a timer, and points at th
 });
 
 test("a sample that a forbidden error prevented is not called an unknown statistic", async () => {
-  const explain = async (always: string): Promise<string> => {
-    const text = `until: 200ms\nexpect: { always: [${always}], stats: { hops.max: "< 5" } }`;
+  const explain = async (key: string): Promise<string> => {
+    const text = `until: 200ms\nexpect: { ${key}: [no-errors], stats: { hops.max: "< 5" } }`;
     const { result } = await runChain({ mistake: "typo" }, text);
     return result.checks.find(({ check }) => check.includes("hops.max"))!.message;
   };
-  assert.equal(await explain("no-errors"), "hops.max: no samples, and an actor crashed");
-  assert.match(await explain("work"), /^unknown statistic/);
+  assert.equal(await explain("always"), "hops.max: no samples, and an actor crashed");
+  assert.match(await explain("allow"), /^unknown statistic/);
 });
 
 test("an error in an actor's first start has a hint with its place", async () => {

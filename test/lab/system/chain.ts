@@ -25,6 +25,10 @@ export interface ChainParams {
     | "write"
     | "listener"
     | "async-listener";
+  /** A name that the last node asks 50 ms after it got the token. The first node registers `head`. */
+  readonly calls?: string;
+  /** Whether the last node first waits until that name is registered. */
+  readonly waits?: boolean;
   /** Whether all nodes share one thread. */
   readonly pooled?: boolean;
   /** Whether each node has a cleanup, which calls its successor and adds to `cleanups`. */
@@ -52,8 +56,14 @@ export const node = actor((ctx, args: ChainParams & { i: number; folder: string 
     async pass(since = ctx.clock.now()) {
       hasToken = true;
       ctx.emit("token", { i });
+      if (i === 1 && args.calls === "head") await ctx.registry.register("head");
       if (i < nodes) return next.tell.pass(since);
       ctx.emit("sample", { name: "trip", value: ctx.clock.now() - since });
+      if (args.calls !== undefined) {
+        await new Promise((resolve) => setTimeout(resolve, 50));
+        if (args.waits) await ctx.registry.waitFor(args.calls, { timeout: 40 });
+        await ctx.registry.via<Node>(args.calls).with({ timeout: 40 }).ask.hasToken();
+      }
       if (mistake === "typo") callMissingMethod();
       if (mistake === "timer") setTimeout(callMissingMethod);
       if (mistake === "assertion") assert.equal(i, 0);

@@ -79,5 +79,5 @@ test("explains invalid sample and leader events, and measures nothing from them"
   assert.deepEqual([samples["alive"], samples["unavailable"]], [undefined, undefined]);
   assert.equal(check("samples")?.verdict, "fail");
   assert.match(check("samples")!.message, /^node-\d emitted an invalid sample: .* finite number/);
-  assert.match(check("leader-events")!.mended!, /names \d\. Emit the name of an actor, or null/);
+  assert.match(check("leader-events")!.caveat!, /names \d\. Emit the name of an actor, or null/);
 });

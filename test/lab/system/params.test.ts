@@ -25,11 +25,11 @@ test("each run gets its own copy of params", async () => {
   assert.deepEqual(written.schedule.params, { follows: { a: "a" } });
 });
 
-test("an override changes a parameter, and warns if the file does not declare it", async () => {
+test("an override changes a parameter, unless the file does not declare it", async () => {
   const right = await parse("params: { nodes: 5 }", { "params.nodes": "9" });
   assert.deepEqual([right.schedule.params, right.warnings], [{ nodes: 9 }, []]);
-  const wrong = await parse("params: { nodes: 5 }", { "params.nodse": "9" });
-  assert.match(wrong.warnings[0]!.message, /no key "nodse".*nodes/);
+  const wrong = parse("params: { nodes: 5 }", { "params.nodse": "9" });
+  await assert.rejects(wrong, /no key "nodse".*nodes/);
 });
 
 test("params are rejected without a system, or if they are not JSON", async () => {

@@ -60,8 +60,8 @@ test("rejects an invalid quorum, and explains a quorum that exceeds the members"
   for (const quorum of [0, 1.5, "2"]) await assert.rejects(run(quorum), /options\.quorum/);
   const { result, samples } = await run(6);
   assert.equal(samples["unavailable"], undefined);
-  const { mended } = result.checks.find(({ check }) => check === "leader-events")!;
-  assert.match(mended!, /the quorum is 6, but 5 actors emitted "leader"/);
+  const { caveat } = result.checks.find(({ check }) => check === "leader-events")!;
+  assert.match(caveat!, /the quorum is 6, but 5 actors emitted "leader"/);
 });
 
 test("the timeline shows each leader until it crashes or the run ends", async () => {

@@ -74,8 +74,10 @@ test("a saved run finds its module in a copy of the project, also in the older f
   assert.equal((await (await findRun(copy!, "latest")).schedule()).system, moduleIn(copy!));
 
   const file = join(saved.path, "schedule.json");
-  const { systemInProject: _new, ...old } = JSON.parse(await readFile(file, "utf8"));
-  await writeFile(file, JSON.stringify(old));
+  const written = JSON.parse(await readFile(file, "utf8"));
+  assert.equal(written.system, "test/system.js");
+  // Earlier releases saved the absolute path.
+  await writeFile(file, JSON.stringify({ ...written, system: moduleIn(ci!) }));
   await rename(ci!, moved!);
   assert.equal((await (await findRun(moved!, "latest")).schedule()).system, moduleIn(moved!));
 });

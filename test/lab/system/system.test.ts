@@ -18,6 +18,7 @@ test("a scenario crashes a named actor and runs all checks of the module by defa
     "faults: [{ at: 100ms, do: crash, who: primary, for: 100ms }]\nuntil: 300ms",
   );
   assert.deepEqual(verdictsOf(result), {
+    "no-errors": "pass",
     linearizable: "pass",
     converged: "pass",
     supervision: "pass",
@@ -31,7 +32,7 @@ test("a scenario crashes a named actor and runs all checks of the module by defa
 
 test("a lost write fails the run, replays exactly and is marked in the report", async () => {
   const { schedule, lines, ...result } = await run(LOSES_WRITES, 1);
-  const [check] = result.checks;
+  const check = result.checks.find(({ verdict }) => verdict !== "pass");
   assert.deepEqual([check?.check, check?.verdict], ["linearizable", "fail"]);
   const culprit = lines.find(({ seq }) => seq === check?.evidence?.[0]);
   assert.equal(culprit?.data?.["call"], "read()");
@@ -80,7 +81,7 @@ test("a fault for an unknown actor makes the run inconclusive and suggests a nam
 });
 
 test("an eventually check is repeated until its time limit", async () => {
-  const { checks: [check], ms } = await run(`
+  const { checks: [_noErrors, check], ms } = await run(`
 faults: [{ at: 1ms, do: link, who: primary, to: follower, block: true }]
 until: 200ms
 expect: { eventually: { converged: 300ms } }`);
@@ -149,6 +150,6 @@ test("expect adds to the module's checks, and only allow excuses a failing check
   const listed = await run(`${faults}until: 200ms\nexpect: { always: [answered] }`);
   assert.deepEqual([listed.verdict, verdictsOf(listed)["converged"]], ["fail", "fail"]);
   const allowed = await run(`${faults}until: 200ms\nexpect: { allow: [converged] }`);
-  const { verdict, mended } = allowed.checks.find(({ check }) => check === "converged")!;
-  assert.deepEqual([verdict, mended], ["pass", "allowed to break: the check returned false"]);
+  const { verdict, caveat } = allowed.checks.find(({ check }) => check === "converged")!;
+  assert.deepEqual([verdict, caveat], ["pass", "allowed to break: the check returned false"]);
 });

@@ -1,5 +1,6 @@
 // `troupe replay`: reruns one seed of a saved run and prints its events.
 
+import { printable } from "../../../actors/util/text.ts";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { isCode } from "../../../lab/programs/load_scenario.ts";
@@ -88,11 +89,10 @@ export const replay: CliCommand = {
     } else {
       const verdicts = again.checks.map((one) => one.verdict);
       for (const result of again.checks) {
-        const { check, label = check, verdict: checkVerdict, message, mended, details } = result;
-        const more = mended === undefined ? "" : `; ${mended}`;
-        io.stdout.write(
-          `  ${formatVerdict(checkVerdict, out, verdicts)}  ${label}: ${message}${more}\n`,
-        );
+        const { check, label = check, verdict: checkVerdict, message, caveat, details } = result;
+        const more = caveat === undefined ? "" : `; ${caveat}`;
+        const text = printable(`${label}: ${message}${more}`);
+        io.stdout.write(`  ${formatVerdict(checkVerdict, out, verdicts)}  ${text}\n`);
         if (details !== undefined) io.stdout.write(`${details.replace(/^/gm, "      ")}\n`);
       }
       io.stdout.write(`${describeReproduction(saved, again)}\n`);

@@ -1,5 +1,6 @@
-// Warns of listeners for event kinds that are probably never emitted.
+// Finds listeners for event kinds that are never emitted.
 
+import { InvalidOptionError } from "../../../errors.ts";
 import { editDistance } from "../../../util/text.ts";
 import { warnOnce } from "../../../validate.ts";
 
@@ -8,10 +9,18 @@ const OWN_FAMILY = /^(actor|deadletter|election|peer|singleton|supervisor|tracke
 /** Shorter words are too often close to another word, as `gone` is to `done`. */
 const MIN_LONG_WORD_LENGTH = 6;
 
-/** Warns once per process if `kind` is a pattern, or a misspelling of one of the `builtIn` kinds. */
-export function warnIfNeverEmitted(kind: string, builtIn: readonly string[]): void {
+/**
+ * Checks the kind of a new listener. A kind that resembles one of `builtIn` causes only a warning if
+ * the application's own actors can emit it.
+ *
+ * @throws InvalidOptionError if `kind` is a pattern, or a misspelling that no actor can emit
+ */
+export function checkKind(kind: string, builtIn: readonly string[], hasOwnActors: boolean): void {
   const advice = adviseOnKind(kind, builtIn);
-  if (advice !== undefined) warnOnce(`troupe emits no event ${JSON.stringify(kind)}. ${advice}`);
+  if (advice === undefined) return;
+  const message = `troupe emits no event ${JSON.stringify(kind)}. ${advice}`;
+  if (hasOwnActors && !kind.includes("*")) return warnOnce(message);
+  throw new InvalidOptionError("kind", kind, "an event kind", { message });
 }
 
 /** Returns undefined if `kind` is built in, or could be one of the application's own kinds. */

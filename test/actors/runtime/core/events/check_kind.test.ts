@@ -52,25 +52,20 @@ test("built-in kinds and the ordinary kinds of applications cause no warning", (
   }
 });
 
-test("system.on() warns once of a pattern or a misspelled kind", async () => {
+test("system.on() rejects a pattern, and warns once of a misspelled kind", async () => {
   await using system = await createSystem({ runtime: "simulation", seed: 1 });
+  assert.throws(() => system.on("actor.*", () => {}), /Patterns are not supported/);
   const warnings = await warningsIn(() => {
-    for (const kind of ["actor.*", "actor.exted", "actor.exted", "*", "order.paid"]) {
-      system.on(kind, () => {});
-    }
+    for (const kind of ["actor.exted", "actor.exted", "*", "order.paid"]) system.on(kind, () => {});
   });
-  assert.deepEqual(warnings, [
-    'troupe emits no event "actor.*". Patterns are not supported. Listen for "*", and test event.kind.',
-    'troupe emits no event "actor.exted". Did you mean "actor.exited"?',
-  ]);
+  assert.deepEqual(warnings, ['troupe emits no event "actor.exted". Did you mean "actor.exited"?']);
 });
 
-test("cluster.on() warns of a misspelled kind", async () => {
+test("cluster.on() rejects a misspelled kind", async () => {
   await using cluster = await createCluster({ runtime: "simulation", peers: 1, seed: 1 });
-  const warnings = await warningsIn(() => {
-    for (const kind of ["election.won", "election.win"]) cluster.on(kind, () => {});
+  cluster.on("election.win", () => {});
+  assert.throws(() => cluster.on("election.won", () => {}), {
+    code: "invalid_option",
+    message: 'troupe emits no event "election.won". Did you mean "election.win"?',
   });
-  assert.deepEqual(warnings, [
-    'troupe emits no event "election.won". Did you mean "election.win"?',
-  ]);
 });
