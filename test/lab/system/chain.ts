@@ -56,7 +56,7 @@ export const node = actor((ctx, args: ChainParams & { i: number; folder: string 
     async pass(since = ctx.clock.now()) {
       hasToken = true;
       ctx.emit("token", { i });
-      if (i === 1 && args.calls === "head") await ctx.registry.register("head");
+      if (i === 1 && args.calls === "head") await ctx.registry.register("head", ctx.self);
       if (i < nodes) return next.tell.pass(since);
       ctx.emit("sample", { name: "trip", value: ctx.clock.now() - since });
       if (args.calls !== undefined) {
