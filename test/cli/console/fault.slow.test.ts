@@ -57,11 +57,9 @@ for (
   });
 }
 
-test("fault bandwidth warns of a unit that can mean bits or bytes", async () => {
+test("fault bandwidth rejects a unit that can mean bits or bytes", async () => {
   await using console = await open();
-  await console.type("bandwidth 2 up 512kb/s down 1MB/s");
-  assert.equal(console.notes.length, 1);
-  assert.match(console.notes[0]!, /^512kb\/s is read as \d+ bytes per second\. A lowercase b/);
+  await assert.rejects(console.type("bandwidth 2 up 512kb/s down 1MB/s"), /512kb\/s/);
 });
 
 test("fault resign targets the tracker, and fault without arguments lists all faults", async () => {

@@ -16,11 +16,10 @@ function troupe(cwd: string, line: string, input = "") {
 
 test("up limits every peer, and an attached console changes the limits of one", async () => {
   await using dir = await tempDir();
-  const limits = "--upload-limit 1MiB/s --download-limit 4096kb/s";
+  const limits = "--upload-limit 1MiB/s --download-limit 512kB/s";
   const up = troupe(dir.path, `up -n 2 ${limits} --detach --name mine --for 3m`);
   assert.equal(up.status, 0, up.stderr);
   using _down = { [Symbol.dispose]: () => void troupe(dir.path, "down mine") };
-  assert.match(up.stderr, /4096kb\/s is read as 512000 bytes per second/);
   const script = ["limit", "limit up unlimited down 2 MiB/s", "restart", "limit", "use 2", "limit"];
   const { stdout, stderr, status } = troupe(dir.path, "attach mine/1", `${script.join("\n")}\n`);
   assert.equal(status, 0, stderr);
@@ -34,7 +33,7 @@ test("up limits every peer, and an attached console changes the limits of one", 
 
 test("up and the console reject an invalid limit, and show a valid one", async () => {
   await using dir = await tempDir();
-  for (const rate of ["0", "8Mb/s", "fast", "1MiB/min"]) {
+  for (const rate of ["0", "8Mb/s", "500kb/s", "fast", "1MiB/min"]) {
     const { code, stderr } = await run(["up", "--upload-limit", rate]);
     assert.equal(code, 2);
     assert.match(stderr, /--upload-limit.*500kB\/s/s);
