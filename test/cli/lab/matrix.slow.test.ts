@@ -52,7 +52,7 @@ test("a matrix prints a table, saves a chart, and shows its settings in lists, C
   const csv = async (words: string) =>
     (await troupe(`export ${words}`)).stdout.trim().split("\r\n");
   const all = await csv("latest --matrix");
-  assert.ok(all[0]!.endsWith(`,split,${HEARTBEAT},${TIMEOUT}`));
+  assert.ok(all[0]!.endsWith(`,split,${HEARTBEAT},${TIMEOUT},lowerBounds`));
   assert.deepEqual([all.length, all[1]!.split(",").slice(-2)], [13, ["20ms", "60ms..120ms"]]);
   assert.deepEqual(await csv("latest"), [all[0], ...all.slice(7)]);
   assert.match((await csv("latest~2"))[0]!, /,split$/);

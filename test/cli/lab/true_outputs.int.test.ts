@@ -54,7 +54,7 @@ test("a system's saved run and export have no absolute path and no unmeasured fi
     assert.ok(!text.includes(basename(lab.dir.path)), text);
     assert.doesNotMatch(text, /"(spurious|downloads|epochs|unavailable|unmeasured)"/);
   }
-  assert.match((await lab.troupe("replay")).stdout, /identical/i);
+  assert.match((await lab.troupe("replay")).stdout, /^identical to the original/m);
 });
 
 test("the default CSV has a row for an unfinished failover, and marks its lower bounds", async () => {
