@@ -139,11 +139,15 @@ export class LivelockError extends TroupeError {
   /** Number of events that occurred at the same virtual time. */
   readonly events: number;
 
-  /** Creates the error for a number of `events` that all occurred at the virtual time `at`. */
-  constructor(at: number, events: number) {
+  /**
+   * Creates the error for a number of `events` that all occurred at the virtual time `at`.
+   * `lastCall` describes the latest call, such as `retry() of worker`.
+   */
+  constructor(at: number, events: number, lastCall?: string) {
     super(
-      `Livelock: ${events} events occurred at ${at} ms without virtual time advancing. Look ` +
-        "for a message loop that has no delay.",
+      `Livelock: ${events} events occurred at ${at} ms without virtual time advancing. ` +
+        (lastCall === undefined ? "" : `The last call was ${lastCall}. `) +
+        "Look for a message loop that has no delay.",
     );
     this.events = events;
   }

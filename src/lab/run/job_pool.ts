@@ -1,17 +1,20 @@
 // A pool of worker threads for simulated runs, and the message loop that each worker runs.
 
-import { parentPort, Worker } from "node:worker_threads";
+import { parentPort, Worker, workerData } from "node:worker_threads";
 import { decodeError, encodeError } from "../../actors/codec/error_codec.ts";
+import { toError } from "../../actors/mod.ts";
+import { heapState } from "../../actors/runtime/core/platform.ts";
 import { workerEntry } from "../../actors/runtime/threads/portability.ts";
+import { collectConsole, inheritConsole } from "../../actors/runtime/threads/redirect_console.ts";
 import {
-  collectConsole,
-  inheritConsole,
-  isConsoleOutput,
-} from "../../actors/runtime/threads/redirect_console.ts";
+  allocatePrintedBytes,
+  collectOutput,
+  sendOutputAtOnce,
+} from "../../actors/runtime/threads/thread_output.ts";
 import { inheritTsx } from "../../actors/runtime/threads/tsx.ts";
 import { isError } from "../../actors/util/is_error.ts";
 
-type Reply<A> = { readonly answer: A } | { readonly error: Thrown };
+type Reply<A> = { readonly answer: A } | { readonly error: Thrown } | { readonly report: unknown };
 
 /** A thrown value in transit. A structured clone of an error would lose its class and its `code`. */
 type Thrown = { readonly value: unknown } | { readonly encoded: Record<string, unknown> };
@@ -20,6 +23,16 @@ interface Job<T, A> {
   readonly task: T;
   readonly resolve: (answer: A) => void;
   readonly reject: (reason: unknown) => void;
+  readonly onReport: ((report: unknown) => void) | undefined;
+}
+
+/** A worker thread ended before it returned a result. `cause` is the reason. */
+export class WorkerEndedError extends Error {
+  constructor(cause: unknown) {
+    super(`A worker thread ended before it returned a result: ${toError(cause).message}`, {
+      cause,
+    });
+  }
 }
 
 /**
@@ -51,14 +64,14 @@ export class JobPool<T, A> implements AsyncDisposable {
     this.#size = size;
   }
 
-  get size(): number {
-    return this.#size;
-  }
-
-  /** Rejects if the task throws, the worker exits, or the pool is closed first. */
-  run(task: T): Promise<A> {
+  /**
+   * Rejects if the task throws, the worker ends, or the pool is closed first.
+   *
+   * @param onReport called with each value that the task reports. An error rejects the task.
+   */
+  run(task: T, onReport?: (report: unknown) => void): Promise<A> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ task, resolve, reject });
+      this.#waiting.push({ task, resolve, reject, onReport });
       this.#dispatch();
     });
   }
@@ -87,12 +100,20 @@ export class JobPool<T, A> implements AsyncDisposable {
   }
 
   #startWorker(): Worker {
-    const worker = new Worker(workerEntry(this.#module));
+    const printed = allocatePrintedBytes();
+    const worker = new Worker(workerEntry(this.#module), {
+      workerData: { printed },
+      // Without a limit of its own, a thread that exhausts its heap ends the process on Deno.
+      resourceLimits: { maxOldGenerationSizeMb: Math.floor(heapState().limit / 2 ** 20) },
+    });
+    if (printed !== undefined) collectOutput(worker, printed);
     const jobs: Job<T, A>[] = [];
     this.#workers.set(worker, jobs);
     collectConsole(worker);
     worker.on("message", (reply: Reply<A>) => {
-      if (isConsoleOutput(reply)) return;
+      if ("report" in reply) return passReport(jobs[0], reply.report);
+      // Any other message is the worker's output.
+      if (!("error" in reply || "answer" in reply)) return;
       const job = jobs.shift();
       if ("error" in reply) job?.reject(decodeThrown(reply.error));
       else job?.resolve(reply.answer);
@@ -100,11 +121,11 @@ export class JobPool<T, A> implements AsyncDisposable {
     });
     const ended = (reason: unknown): void => {
       this.#workers.delete(worker);
-      for (const job of jobs.splice(0)) job.reject(this.#closed ?? reason);
+      for (const job of jobs.splice(0)) job.reject(this.#closed ?? new WorkerEndedError(reason));
       this.#dispatch();
     };
     worker.on("error", ended);
-    worker.on("exit", () => ended(new Error("A worker thread exited before it returned a result")));
+    worker.on("exit", (code) => ended(new Error(`exit code ${code}`)));
     return worker;
   }
 
@@ -116,13 +137,25 @@ export class JobPool<T, A> implements AsyncDisposable {
   }
 }
 
+function passReport<T, A>(job: Job<T, A> | undefined, report: unknown): void {
+  try {
+    job?.onReport?.(report);
+  } catch (error) {
+    job?.reject(error);
+  }
+}
+
 /** Handles the tasks that a `JobPool` sends to the current worker thread. */
-export function serveJobs<T, A>(work: (task: T) => A | Promise<A>): void {
+export function serveJobs<T, A>(
+  work: (task: T, report: (value: unknown) => void) => A | Promise<A>,
+): void {
+  if (workerData.printed !== undefined) sendOutputAtOnce(workerData.printed);
   inheritTsx();
   inheritConsole();
+  const report = (value: unknown): void => parentPort?.postMessage({ report: value });
   const serve = async (task: T): Promise<void> => {
     try {
-      parentPort?.postMessage({ answer: await work(task) });
+      parentPort?.postMessage({ answer: await work(task, report) });
     } catch (error) {
       parentPort?.postMessage({ error: encodeThrown(error) });
     }

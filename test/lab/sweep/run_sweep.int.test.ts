@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { readFile, realpath } from "node:fs/promises";
 import { extname, join } from "node:path";
+import process from "node:process";
 import { test } from "node:test";
 import { parseAxes } from "../../../src/cli/lab/matrix.ts";
 import { findRun, listRuns } from "../../../src/lab/run_folder/mod.ts";
@@ -15,7 +16,7 @@ import { ON_DENO, PROGRAM } from "../../docs/troupe.ts";
 import { eventually } from "../../support/eventually.ts";
 import { NEEDS_BASH } from "../../support/system.ts";
 import type { TempDir } from "../../support/temp_dir.ts";
-import { createProject, describeSweep, FILES, parseLines, troupe } from "./support.ts";
+import { createProject, describeSweep, FILES, IMPORT_HOOK, parseLines, troupe } from "./support.ts";
 
 const SWEEP = "run s.yaml --json --runs 3 --matrix params.size=1,2,3";
 const WITHOUT_THRESHOLD = { "s.yaml": FILES["s.yaml"].replace(/^expect.*/m, "") };
@@ -25,14 +26,10 @@ function editAndLoadPart(dir: TempDir): string {
   return "load part";
 }
 
-test("a worker starts the second setting while this thread simulates the first", async () => {
-  await using dir = await createProject(WITHOUT_THRESHOLD);
-  const { code, runs } = await troupe(
-    dir,
-    "run s.yaml --matrix params.size=1,2 --jobs 2 --no-trace",
-  );
-  assert.deepEqual([code, runs], [0, 1]);
-});
+/** Replaces the end of the system's `work` with `code`. */
+function endWorkWith(code: string): Record<string, string> {
+  return { "system.mjs": FILES["system.mjs"].replace("if (size === failing)", `${code}; $&`) };
+}
 
 test("--bail leaves the same output and folders with one thread and with two", async () => {
   await using dir = await createProject(WITHOUT_THRESHOLD);
@@ -47,48 +44,37 @@ test("--bail leaves the same output and folders with one thread and with two", a
 });
 
 test("--bail starts no later setting while a worker runs the seed that fails", async () => {
-  await using dir = await createProject({
-    "system.mjs": `import { isMainThread } from "node:worker_threads";
-      ${FILES["system.mjs"].replace("size === failing", "!isMainThread")}`,
-  });
+  await using dir = await createProject(endWorkWith('if (run.seed === "2") throw "failed"'));
   const { code, runs } = await troupe(dir, `${SWEEP} --runs 2 --bail --jobs 2 --no-trace`);
-  assert.deepEqual([code, runs], [1, 1]);
+  assert.deepEqual([code, runs], [1, 2]);
 });
 
-test("Ctrl+C keeps the runs of later settings that finished while a worker was busy", async () => {
-  const endlessOnWorker = `import { isMainThread } from "node:worker_threads";
-    export const pause = async (run) => { while (!isMainThread) await run.sleep(1); };`;
-  await using dir = await createProject({
-    "s.yaml": WITHOUT_THRESHOLD["s.yaml"].replace("10ms", "20h"),
-    "system.mjs": endlessOnWorker +
-      FILES["system.mjs"].replace("if (size === failing)", "return pause(run); $&"),
+for (
+  const [state, code] of Object.entries({
+    "is busy": "return (async () => { for (;;) await run.sleep(1); })()",
+    "is in an infinite loop": "for (;;)",
+  })
+) {
+  test(`Ctrl+C keeps the runs of later settings that finished while a worker ${state}`, {
+    skip: ON_DENO && code === "for (;;)" && "Deno cannot stop the thread",
+  }, async () => {
+    await using dir = await createProject({
+      "s.yaml": WITHOUT_THRESHOLD["s.yaml"].replace("10ms", "20h"),
+      ...endWorkWith(
+        `if (size === 1 && run.seed === "2" || size === 3 && run.seed === "2") ${code}`,
+      ),
+    });
+    const ran = await troupe(dir, `${SWEEP} --jobs 2 --no-trace`, (runs, interrupt) => {
+      if (runs === 8) interrupt();
+    });
+    assert.equal(ran.code, 130);
+    assert.deepEqual(parseLines(ran).map(({ summary }) => summary?.runs.all), [2, 3, 1]);
+    assert.match(
+      (await troupe(dir, "runs")).stdout,
+      /sim +1 of 3 .*\n.* sim +3 .*\n.* sim +2 of 3 /,
+    );
   });
-  const ran = await troupe(dir, `${SWEEP} --jobs 2 --no-trace`, (runs, interrupt) => {
-    if (runs === 6) interrupt();
-  });
-  assert.equal(ran.code, 130);
-  assert.deepEqual(parseLines(ran).map(({ summary }) => summary?.runs.all), [1, 3, 1]);
-  assert.match((await troupe(dir, "runs")).stdout, /sim +1 of 3 .*\n.* sim +3 .*\n.* sim +1 of 3 /);
-});
-
-test("Ctrl+C saves the finished runs although a worker is in an infinite loop", async () => {
-  await using dir = await createProject({
-    "part.mjs": `import { writeFileSync } from "node:fs";
-      import { isMainThread } from "node:worker_threads";
-      if (!isMainThread) writeFileSync(new URL("stuck", import.meta.url), "");
-      while (!isMainThread);`,
-    "system.mjs": `import "./part.mjs"; ${FILES["system.mjs"]}`,
-  });
-  let interrupt: (() => void) | undefined;
-  const running = troupe(dir, `${SWEEP} --jobs 2`, (runs, stop) => {
-    if (runs === 7) interrupt = stop;
-  });
-  await eventually("the loop", () => interrupt && existsSync(join(dir.path, "stuck")));
-  interrupt!();
-  const ran = await running;
-  assert.equal(ran.code, 130);
-  assert.deepEqual(parseLines(ran).slice(0, 2).map(({ summary }) => summary?.runs.all), [1, 3]);
-});
+}
 
 test("one progress bar counts the runs of all settings", async () => {
   await using dir = await createProject();
@@ -180,15 +166,17 @@ test("a run that loads no module checks no imported file", async (t) => {
   const { mock } = t.mock.method(SourceFile.prototype, "hasChanged");
   const counts: number[] = [];
   await troupe(dir, "run s.yaml --runs 4 --jobs 1", () => counts.push(mock.callCount()));
-  assert.deepEqual(counts, [0, 0, 0, 0, 0]);
-  assert.ok(mock.callCount() > 0);
+  // The worker loads the system in its first run.
+  assert.deepEqual(counts.slice(1), Array(4).fill(counts[1]));
+  assert.ok(mock.callCount() > counts[1]!);
 });
 
 test("a simulation outlasts an edit of its system and of a static import", async () => {
   await using dir = await createProject();
   await using unedited = await createProject();
   const sweep = `${SWEEP} --jobs 1 --no-trace`;
-  const ran = await troupe(dir, sweep, () => {
+  const ran = await troupe(dir, sweep, (runs) => {
+    if (runs === 1) return;
     for (const name of ["system.mjs", "imported.mjs"]) {
       writeFileSync(join(dir.path, name), "edited");
     }
@@ -215,7 +203,8 @@ test("a scenario program can exceed 8 MiB, and outlasts an edit of itself", asyn
   const lab = new URL(`../../../src/lab${extname(import.meta.url)}`, import.meta.url);
   await using dir = await createProject({
     "p.mjs": `import { scenario } from "${lab}";
-      export default scenario("p", (c) => (onSweepRun(), c.start({ peers: 1 })));
+      ${IMPORT_HOOK}
+      export default scenario("p", (c) => (callHook(), c.start({ peers: 1 })));
       // ${"x".repeat(8 * 2 ** 20)}`,
   });
   const ran = await troupe(dir, "run p.mjs --runs 2 --no-trace", () => {
@@ -224,9 +213,9 @@ test("a scenario program can exceed 8 MiB, and outlasts an edit of itself", asyn
   assert.deepEqual([ran.code, ran.runs], [0, 2], ran.stderr);
 });
 
-test("a simulation outlasts an edit of its policy, unless a new worker imports it", async () => {
-  const policy = "export default () => (globalThis.onSweepRun?.(), {});";
-  for (const [jobs, code] of [[1, 0], [2, 3]]) {
+test("a simulation stops if its policy changes while a new worker may import it", async () => {
+  const policy = `${IMPORT_HOOK} export default () => (callHook(), {});`;
+  for (const jobs of [1, 2]) {
     await using dir = await createProject({
       "s.yaml": "scenario: s\ncluster: { peers: 1, policy: ./rules.mjs }\nuntil: 10ms\n",
       "rules.mjs": policy,
@@ -235,21 +224,22 @@ test("a simulation outlasts an edit of its policy, unless a new worker imports i
       const hasStarted = existsSync(join(dir.path, ".troupe"));
       if (hasStarted) writeFileSync(join(dir.path, "rules.mjs"), `${policy} // edited`);
     });
-    assert.equal(ran.code, code, ran.stderr);
+    assert.equal(ran.code, 3, ran.stderr);
     assert.match(ran.stderr, /rules\.mjs changed during the run/);
     assert.equal(await (await findRun(dir.path, "latest")).policyCode(), policy);
   }
 });
 
 test("--reuse continues the sweep of a killed process", async (t) => {
-  const hangInFifthRun = `let runs = 0;
-    globalThis.onSweepRun ??= () => {
-      if (++runs === 5) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
-    };`;
-  await using dir = await createProject({ "system.mjs": FILES["system.mjs"] + hangInFifthRun });
+  const hangInFifthRun = 'if (process.env.HANGS && size === 2 && run.seed === "2") for (;;)';
+  await using dir = await createProject(endWorkWith(hangInFifthRun));
   const sweep = `${SWEEP} --jobs 1 --no-trace`;
   const [program, ...args] = [...PROGRAM, ...sweep.split(" ")];
-  const child = spawn(program!, args, { cwd: dir.path, stdio: "ignore" });
+  const child = spawn(program!, args, {
+    cwd: dir.path,
+    stdio: "ignore",
+    env: { ...process.env, HANGS: "1" },
+  });
   t.after(() => void child.kill("SIGKILL"));
   await eventually("a result of the second setting", async () => {
     const folders = await listRuns(dir.path);

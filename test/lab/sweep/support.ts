@@ -1,11 +1,15 @@
-import { AsyncResource } from "node:async_hooks";
 import { cp } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { RunFolder, type VerdictFile } from "../../../src/lab/run_folder/mod.ts";
 import type { Summary } from "../../../src/lab/statistics/mod.ts";
 import { type Ran, run } from "../../cli/fake_io.ts";
 import { type TempDir, tempDir } from "../../support/temp_dir.ts";
+import { setHook } from "./run_hook.ts";
 
+export const IMPORT_HOOK = `import { callHook } from "${new URL(
+  `./run_hook${extname(import.meta.url)}`,
+  import.meta.url,
+)}";`;
 const TROUPE = new URL(`../../../src/mod${extname(import.meta.url)}`, import.meta.url);
 
 /** A run of this system takes a few milliseconds. Its result depends on the seed and every file. */
@@ -19,12 +23,13 @@ expect: { stats: { value.n: ">= 3" } }
 `,
   "system.mjs": `import { fromModule, supervisor } from "${TROUPE}";
 import { readFileSync } from "node:fs";
+${IMPORT_HOOK}
 import imported from "./imported.mjs";
 const hidden = Number(readFileSync(new URL("hidden.txt", import.meta.url), "utf8"));
 export const locate = (params) => new URL(\`./\${params.part}.mjs\`, import.meta.url);
 export const root = supervisor({}, []);
 export function work(run) {
-  if (globalThis.onSweepRun?.() === "load part") return run.system.spawn(fromModule(locate(run.params)));
+  if (callHook()) return run.system.spawn(fromModule(locate(run.params)));
   const { size, failing } = run.params;
   run.record("value", run.random.next() * size + imported + (size === 1 ? hidden : 0));
   if (size === failing) throw "failed on purpose";
@@ -50,7 +55,7 @@ export async function copyRuns(from: TempDir, to: TempDir): Promise<void> {
 }
 
 /**
- * Runs a command line in this process, and counts the runs on this thread. `onRun` is called at the
+ * Runs a command line in this process, and counts the runs. `onRun` is called at the
  * start of each. If it returns `"load part"`, the run spawns an actor from part.mjs.
  */
 export async function troupe(
@@ -60,13 +65,11 @@ export async function troupe(
 ): Promise<Ran & { readonly runs: number }> {
   let runs = 0;
   let interrupt: () => void;
-  // The binding keeps the callback out of the simulation.
-  Reflect.set(globalThis, "onSweepRun", AsyncResource.bind(() => onRun(++runs, interrupt)));
+  using _hook = setHook(() => onRun(++runs, interrupt));
   const ran = await run(line.split(" "), {
     cwd,
     stopper: (stop) => interrupt = () => stop("SIGINT"),
   });
-  Reflect.deleteProperty(globalThis, "onSweepRun");
   return { ...ran, runs };
 }
 

@@ -84,12 +84,10 @@ test("a sample that a forbidden error prevented is not called an unknown statist
   assert.match(await explain("allow"), /^unknown statistic/);
 });
 
-test("an error in an actor's first start has a hint with its place", async () => {
-  await assert.rejects(runChain({ mistake: "init" }), {
-    code: "start_failed",
-    message: /missing is not a function/,
-    hint: /^at \S+\.[jt]s:\d+:\d+, with seed 1$/,
-  });
+test("an error in an actor's first start fails the run, and names its place", async () => {
+  const { verdict, checks: [{ check, message }] } = await runChain({ mistake: "init" });
+  assert.deepEqual([verdict, check], ["fail", "run-completes"]);
+  assert.match(message, /missing is not a function.*\(at \S+\.[jt]s:\d+:\d+\)$/);
 });
 
 test("no-errors ignores injected crashes and disk errors", async () => {

@@ -56,13 +56,11 @@ test("the target leader fails without a leader, and yields to an actor of that n
   assert.deepEqual((await fire("{ a: a, leader: a }", crash))[0]!.peers, ["leader"]);
 });
 
-test("a root() that throws is a usage error that names the params and the line", async () => {
+test("a root() that throws fails the run, and names the line", async () => {
   const { schedule } = await parse("params: { folows: {} }");
-  await assert.rejects(runSchedule(schedule, { seed: 4, mode: "sim" }), {
-    code: "usage",
-    message: /root\(\) failed with seed 4 and params \{"folows":\{\}\}: Cannot convert/,
-    hint: /claimants\.[jt]s:\d+/,
-  });
+  const { verdict, checks } = await runSchedule(schedule, { seed: 4, mode: "sim" });
+  assert.equal(verdict, "fail");
+  assert.match(checks[0]!.message, /^root\(\) threw: Cannot convert.*claimants\.[jt]s:\d+/);
 });
 
 test("a system's own sample may have the name of a fraction of the cluster", async () => {

@@ -53,8 +53,7 @@ export function collectConsole(worker: Worker): void {
   });
 }
 
-/** Other listeners of a worker must ignore such a message. */
-export function isConsoleOutput(message: unknown): message is { readonly [KEY]: string } {
+function isConsoleOutput(message: unknown): message is { readonly [KEY]: string } {
   return typeof message === "object" && message !== null && KEY in message;
 }
 

@@ -45,7 +45,7 @@ export const replay: CliCommand = {
   async run(options, { io, args, json, out, signal }) {
     const { seed: wanted, until = Infinity } = options as ReplayOptions;
     const { findRun, scheduleForReplay } = await import("../../../lab/run_folder/mod.ts");
-    const { concretise, runSchedule } = await import("../../../lab/run/mod.ts");
+    const { concretise, runIsolated } = await import("../../../lab/run/mod.ts");
     const folder = await findRun(io.cwd, getRunArgument(args));
     const results = await requireResults(folder);
     const verdict = await folder.verdict();
@@ -81,7 +81,7 @@ export const replay: CliCommand = {
         ...runOptions,
         params: schedule.programParams ?? {},
       })
-      : await runSchedule(same, runOptions);
+      : await runIsolated(same, runOptions);
     const saved = { result: before, schedule, version: await folder.version() };
     if (json) {
       const divergence = explainDivergence(saved, again);
