@@ -38,7 +38,8 @@ export interface JobSpec<Input, Result> {
    * runs beside other messages, reads saved data, and needs `ctx.transaction()` for a change.
    *
    * If it throws, it is retried after the delay that `backoff` describes. `refuse()` ends the job
-   * without a retry. After an abort, a timeout or an error, the attempt's transactions are rejected.
+   * without a retry. Returning a `Response` that is not `ok` counts as throwing. After an abort, a
+   * timeout or an error, the attempt's transactions are rejected.
    */
   readonly run: (input: Input, attempt: JobAttempt) => Result;
   /** Records the result, in the transaction that removes the job. If it throws, `run` is retried. */

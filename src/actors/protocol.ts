@@ -147,8 +147,9 @@ export type Tell<P extends Methods<P>> = {
  * be JSON of at most 4 MiB.
  *
  * In a transaction, the message is saved with the other changes, so no `await` is needed. A target
- * outside the sender's database fails the transaction with a `TransactionError`. In other code, the
- * promise resolves when the message is stored, and rejects like an ask.
+ * outside the sender's database fails the transaction with a `TransactionError`. So does a ref that
+ * is not from the key's `ctx`, and a key's own ref throws that error outside the key's transactions.
+ * In other code, the promise resolves when the message is stored, and rejects like an ask.
  *
  * The receiver's changes take effect exactly once, and in the order of one sender's messages. After
  * a crash or an error, its method can run again, so call other services in a job.

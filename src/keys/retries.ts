@@ -27,3 +27,11 @@ export function summarizeError(error: Error): string {
   return `${error.name}: ${error.message}`.slice(0, MAX_ERROR_CHARS)
     .replace(/\s+/g, " ").replace(/[\0\p{Cs}]/gu, "\ufffd");
 }
+
+/** Returns the error of an attempt that a repair has interrupted, like the attempt before it. */
+export function repeatedRepairError(): Error {
+  return new Error(
+    "Changes through storedKeys() keep interrupting this work. If the work causes them, assign " +
+      "state.value instead.",
+  );
+}

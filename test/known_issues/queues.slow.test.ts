@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { movePages, openWithRetries } from "../keys/queues/many_retries.ts";
 import { named } from "../keys/queues/open_mailer.ts";
 import {
   countColdStarts,
@@ -23,16 +22,6 @@ knownIssue(
     }
   },
 );
-
-knownIssue("`cancel()` can miss a retry while jobs move to another queue", {
-  failsWith: /the job was not found/,
-}, async () => {
-  const options = {};
-  await using app = await openWithRetries(1_500, options);
-  options.queue = "spare";
-  await movePages(app, 11);
-  assert.ok(await app.ask.cancel(1_050, { abort: true }), "the job was not found");
-});
 
 knownIssue("Without `group`, job names can get unequal turns", {
   failsWith: /quiet job waited/,

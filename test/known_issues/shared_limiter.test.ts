@@ -1,33 +1,33 @@
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
-import { actor, keyed, refuse, sqliteStorage, supervisor } from "../../src/actor.ts";
+import { actor, child, keyed, refuse, sqliteStorage, supervisor } from "../../src/actor.ts";
 import { simulate } from "../../src/testing.ts";
 import { knownIssue } from "../support/known_issue.ts";
 
-knownIssue("A shared limiter or timer can run a task with the wrong transaction or `meta`", {
-  failsWith: /the balances are 100,130/,
+knownIssue("A limiter's task can tell and read outside its transaction", {
+  failsWith: /a declined payment was confirmed/,
 }, async () => {
   // A busy limiter starts a task in the async context of the previous task.
   let limit;
+  const mails = [];
   const start = actor(async (ctx) => {
     const balance = await ctx.state(100);
     return {
       occupyLimiter: () => void (limit = AsyncResource.bind((task) => task())),
-      async pay(to, amount) {
+      pay(amount) {
         balance.value -= amount;
-        await limit(() => ctx.registry.via(wallets, to).send.credit(amount));
+        limit(() => ctx.registry.via("mailer").tell.confirm(amount));
         refuse("declined");
       },
-      credit: (amount) => balance.value += amount,
-      balance: () => balance.value,
     };
   });
+  const mailer = actor(() => ({ confirm: (amount) => void mails.push(amount) }));
   const wallets = keyed({ name: "wallet", start, storage: sqliteStorage(":memory:") });
-  await using world = await simulate({ seed: 1, root: supervisor({}, [wallets]) });
-  const [ada, bob] = ["ada", "bob"].map((key) => world.registry.via(wallets, key));
-  await ada.ask.occupyLimiter();
-  await assert.rejects(ada.ask.pay("bob", 30));
+  const root = supervisor({}, [child({ id: "mailer", name: "mailer", start: mailer }), wallets]);
+  await using world = await simulate({ seed: 1, root });
+  const { ask } = world.registry.via(wallets, "ada");
+  await ask.occupyLimiter();
+  await assert.rejects(ask.pay(30), /declined/);
   await world.advance(10_000);
-  const balances = [await ada.ask.balance(), await bob.ask.balance()];
-  assert.deepEqual(balances, [100, 100], `the balances are ${balances}`);
+  assert.deepEqual(mails, [], "a declined payment was confirmed");
 });

@@ -10,6 +10,8 @@ import { createWaiting, type WaitingJobs } from "./waiting_jobs.ts";
 
 interface IndexedJobList {
   waiting: WaitingJobs;
+  /** See {@linkcode JobList.latest}. */
+  readonly latest: number | undefined;
   /** The jobs by idempotency key, in the order in which they began. */
   readonly begun: Map<string, BegunJob>;
 }
@@ -27,9 +29,10 @@ export class JobIndex {
   constructor({ started, queues, lanes }: LaneSchedule) {
     this.started = started;
     this.lanes = lanes ? new Map(lanes.map((lane) => [lane.name, lane])) : NO_LANES;
-    for (const { name, waiting, next, begun } of queues) {
+    for (const { name, waiting, next, latest, begun } of queues) {
       this.lists.set(name, {
         waiting: createWaiting(waiting, next),
+        latest,
         begun: new Map(begun.map((job) => [job.idempotencyKey, job])),
       });
     }
@@ -52,8 +55,8 @@ export class JobIndex {
   }
 
   summarize(): JobList[] {
-    return Array.from(this.lists, ([name, { waiting, begun }]) => (
-      { name, waiting: waiting.count, next: waiting.next, begun: [...begun.values()] }
+    return Array.from(this.lists, ([name, { waiting, latest, begun }]) => (
+      { name, waiting: waiting.count, next: waiting.next, latest, begun: [...begun.values()] }
     ));
   }
 }
@@ -61,6 +64,7 @@ export class JobIndex {
 /** The jobs of one name as an open transaction sees them. Only `apply()` changes the index. */
 export class JobListDraft {
   waiting: WaitingJobs;
+  latest: number | undefined;
   begunCount: number;
   readonly #begun: Map<string, BegunJob>;
   /** Null stands for a job that has ended. */
@@ -68,6 +72,7 @@ export class JobListDraft {
 
   constructor(list: IndexedJobList | undefined) {
     this.waiting = list?.waiting ?? createWaiting(0, null);
+    this.latest = list?.latest;
     this.#begun = list?.begun ?? new Map();
     this.begunCount = this.#begun.size;
   }
@@ -98,6 +103,7 @@ export class JobListDraft {
       if (job === null) this.#begun.delete(idempotencyKey);
       else this.#begun.set(idempotencyKey, job);
     }
-    return { waiting: this.waiting, begun: this.#begun };
+    const latest = this.waiting.count > 0 ? this.latest : undefined;
+    return { waiting: this.waiting, latest, begun: this.#begun };
   }
 }

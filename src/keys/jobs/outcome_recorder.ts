@@ -8,6 +8,7 @@ import { Refusal, StoreError } from "../../actors/errors.ts";
 import { toError } from "../../actors/exit_reason.ts";
 import type { MessageBody } from "../../actors/key_protocol/messages.ts";
 import { FAILED_JOB_METHOD } from "../../actors/key_protocol/storage.ts";
+import { repeatedRepairError } from "../retries.ts";
 import type { EndedAttempt } from "../state/changes.ts";
 import { isQueued } from "./queued/stored_lanes.ts";
 import type { SavedData } from "../state/saved_data.ts";
@@ -24,10 +25,13 @@ export class OutcomeRecorder {
   #ended: EndedAttempt | undefined;
   /** The `retryAfter` that `run` has thrown, which the job's queue must learn of. */
   #retryAfter: number | undefined;
+  /** The number of failed attempts before this one. */
+  #attempts: number;
 
   constructor(run: JobRun) {
     this.#run = run;
     this.#saved = run.jobs.transactions.saved;
+    this.#attempts = run.job.attempts;
   }
 
   /** Resolves with the reason why the attempt has not succeeded, if there is one. */
@@ -44,6 +48,22 @@ export class OutcomeRecorder {
     this.#ended = { ...this.#ended, hasFailed: true };
     await this.#retryOrFail(error);
     return error;
+  }
+
+  /**
+   * Records that a repair has interrupted the attempt. A job that causes the repair through another
+   * actor would repeat forever, so consecutive interruptions count as failed attempts.
+   */
+  async recordRepair(): Promise<void> {
+    const { jobs, name, job } = this.#run;
+    const repairs = (job.repairs ?? 0) + 1;
+    if (repairs === 1) {
+      await this.#transact(() => jobs.change("job").update(name, { ...job, repairs }));
+      return;
+    }
+    // The first interruption counts too, once it has proved to be no exception.
+    if (repairs === 2) this.#attempts++;
+    await this.#retryOrFail(repeatedRepairError(), repairs);
   }
 
   /** Ends the job with `failed`. Without that handler, or if it throws, keeps the job as failed. */
@@ -65,7 +85,7 @@ export class OutcomeRecorder {
       method: FAILED_JOB_METHOD,
       args: [name, JSON.parse(json)],
       failure: {
-        attempts: job.attempts + 1,
+        attempts: this.#attempts + 1,
         error: `job ${JSON.stringify(name)}: ${summarizeWithCause(error)}`,
       },
     };
@@ -87,12 +107,13 @@ export class OutcomeRecorder {
     });
   }
 
-  async #retryOrFail(error: Error): Promise<void> {
+  /** @param repairs see `BegunJob.repairs` */
+  async #retryOrFail(error: Error, repairs?: number): Promise<void> {
     if (this.#isOutage(error)) throw error;
     const { jobs, name, definition, job: failed } = this.#run;
     const { clock, random } = this.#saved.node.host;
     const jitter = random.stream(`retry ${failed.idempotencyKey} ${failed.attempts}`).next();
-    const retry = decideRetry(definition, failed, error, jitter);
+    const retry = decideRetry(definition, { ...failed, attempts: this.#attempts }, error, jitter);
     if (retry === undefined) return await this.fail(error);
     const { delay, progress, warning } = retry;
     if (warning !== undefined) {
@@ -105,6 +126,7 @@ export class OutcomeRecorder {
       at: Math.ceil(clock.wall() + delay),
       error: summarizeWithCause(error),
       isInterrupted: undefined,
+      repairs,
     };
     const save = (changes: JobChanges): void =>
       isQueued(job) ? changes.putBack(name, job, true) : changes.update(name, job);
@@ -156,8 +178,8 @@ export class OutcomeRecorder {
 
   #report(error: Error, detail: { delay: number } | { kept: boolean }): void {
     const { cell, home: { key }, node } = this.#saved;
-    const { name, job, request: { meta } } = this.#run;
-    const failures = job.attempts + 1;
+    const { name, request: { meta } } = this.#run;
+    const failures = this.#attempts + 1;
     const data = { keyed: cell.key!.keyed, key, job: name, meta, error, failures, ...detail };
     node.base.event("job.failed", cell, data);
   }

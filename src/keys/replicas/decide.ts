@@ -58,10 +58,18 @@ export function decide(view: View): Decision {
   const isAdmitted = !view.callsOnly && decideAdmission(view, live);
   return {
     isAdmitted,
-    removesExpired: live.length < view.table.members.length,
+    removesExpired: live.length < view.table.members.length || hasMissingOwner(view.table),
     dial: chooseDials(view, live),
     ...planShards(view, live, isAdmitted),
   };
+}
+
+/** Whether a member was removed without freeing its shards, such as while triggers were disabled. */
+function hasMissingOwner({ members, shards }: Table): boolean {
+  const ids = new Set(members.map(({ id }) => id));
+  return [...shards.values()].some((list) =>
+    list.some(([owner]) => owner !== null && !ids.has(owner))
+  );
 }
 
 /** A member that serves is senior to one that does not. The ID breaks ties. */

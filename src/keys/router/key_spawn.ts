@@ -28,7 +28,7 @@ export function spawnKey(
     name: label,
     keyed: name,
     home: keeper && { keeper, key, graceMs },
-    route: { key },
+    route: { key, idleTimeout: settings.idleTimeout },
     handlerTimeoutMs: handlerTimeout,
     chain: [...callers, startLinkOf(label)],
     signal,

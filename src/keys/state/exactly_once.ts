@@ -5,9 +5,10 @@ import { asPromise } from "../../actors/cell/request_runner.ts";
 import { discardResult, isStream } from "../../actors/cell/stream_source.ts";
 import { ActorError, Refusal, refuse } from "../../actors/errors.ts";
 import { checkIdempotencyKey } from "../../actors/validate.ts";
+import { type CallHash, hashCall } from "./call_hash.ts";
 import { Changes } from "./changes.ts";
 import { OutcomeLookups } from "./outcome_lookups.ts";
-import { type CallHash, encodeRefusal, encodeResult, hashCall, replay } from "./outcomes.ts";
+import { encodeRefusal, encodeResult, replay } from "./outcomes.ts";
 import type { Delivery } from "../../actors/key_protocol/storage.ts";
 import { MAX_TIME } from "../storage/records.ts";
 import type { Transaction } from "./transaction.ts";
@@ -34,14 +35,17 @@ export class ExactlyOnce {
     if (id === undefined) return this.#run(request, method);
     checkIdempotencyKey(id);
     const { host } = this.#transactions.saved.node;
-    const call = hashCall(host.hashing, request.method, args);
+    const { hash: call, opaqueType } = hashCall(host.hashing, request.method, args);
     const lookup = this.#outcomes.find(id);
     const proceed = (): unknown => {
       const { outcome } = lookup;
       this.#outcomes.release(id);
-      return outcome !== undefined && outcome.expires > host.clock.wall()
-        ? this.#run(request, () => replay(id, call, outcome.outcome))
-        : this.#run(request, method, call);
+      if (outcome !== undefined && outcome.expires > host.clock.wall()) {
+        return this.#run(request, () => replay(id, call, outcome.outcome));
+      }
+      // The retry of a call that an earlier release has accepted still gets its outcome above.
+      if (opaqueType !== undefined) refuseOpaque(request, opaqueType);
+      return this.#run(request, method, call);
     };
     return lookup.reading?.then(proceed) ?? proceed();
   }
@@ -100,5 +104,12 @@ export function refuseOnce({ method }: Request, problem: string): never {
   refuse(
     `The method "${method}" ${problem}, so it is not one transaction. ` +
       "Use an ordinary method with send and idempotencyKey.",
+  );
+}
+
+function refuseOpaque({ method }: Request, type: string): never {
+  refuse(
+    `The arguments of "${method}" contain a ${type}, which cannot be compared with that of a ` +
+      "repeated call. To use idempotencyKey, pass its content, such as a Uint8Array.",
   );
 }

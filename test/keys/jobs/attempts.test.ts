@@ -172,7 +172,7 @@ describe("failed", () => {
   });
 
   for (const changesFirst of [false, true]) {
-    it(`${changesFirst ? "warns of an ask after" : "may ask before"} its first change`, async () => {
+    it(`${changesFirst ? "cannot ask after" : "may ask before"} its first change`, async () => {
       await using key = await open(({ ctx, set }) => ({
         run: () => assert.fail(),
         async failed() {
@@ -182,8 +182,7 @@ describe("failed", () => {
         maxAttempts: 1,
       }));
       await key.ref.ask.start();
-      assert.equal(await key.statusAfter(2_000), "saw new");
-      assert.equal(/Ask before the first change/.test(key.warnings.join()), changesFirst);
+      assert.equal(await key.statusAfter(2_000), changesFirst ? "new" : "saw new");
     });
   }
 });

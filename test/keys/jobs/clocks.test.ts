@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openMailer, SETTINGS as MAILER_SETTINGS } from "../queues/open_mailer.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
 
 function listActors(tree) {
@@ -34,4 +35,25 @@ test("after the clock is set back, a waiting job runs at its due time", async ()
   world.faults.clock("office/a", { skew: -30_000 });
   assert.deepEqual(await logAfter(25_000), ["done running"]);
   assert.deepEqual(await logAfter(7_000), ["done running", "done waiting"]);
+});
+
+test("after the clock is set back, a new job follows the waiting jobs", async () => {
+  await using office = await openOffice(SETTINGS["on threads"], {}, { idleTimeout: Infinity });
+  const { world, ask, names } = office;
+  await ask.startAll([[{ name: "running", ms: 1_000 }], [{ name: "waiting" }]]);
+  await world.advance(100);
+  world.faults.clock("office/a", { skew: -30_000 });
+  await ask.start({ name: "newer" });
+  await world.advance(60_000);
+  assert.deepEqual(names("run"), ["running", "waiting", "newer"]);
+});
+
+test("after the clock is set back, a new queued job follows the waiting jobs", async () => {
+  await using app = await openMailer(MAILER_SETTINGS["on threads"], {}, { concurrency: 1 });
+  await app.ask.start({ name: "running", ms: 5_000 });
+  await app.world.advance(1_000);
+  await app.ask.start({ name: "waiting" });
+  app.world.faults.clock("mailer/a", { skew: -500 });
+  await app.ask.start({ name: "newer" });
+  assert.deepEqual(await app.runsAfter(60_000), ["running", "waiting", "newer"]);
 });

@@ -54,23 +54,19 @@ describe("a generator as the result of run", () => {
 describe("a Response as the result of run", () => {
   const respond = (status) => () => Promise.resolve(new Response(null, { status }));
 
-  it("causes one warning for all keys if no code sees its error status", async () => {
-    const { outcome, warnings } = await runJob((record) => ({
+  it("fails the attempt if its status is an error, even if done takes it", async () => {
+    const { outcome } = await runJob((record) => ({
       run: respond(503),
-      done: () => record("done"),
-    }));
-    assert.equal(outcome, "done");
-    assert.equal(warnings.length, 1);
-    assert.match(warnings[0], /job "hook" .* status 503.* throw if response\.ok is false/);
-  });
-
-  it("causes no warning if it is ok, or if done takes it", async () => {
-    const ok = await runJob((record) => ({ run: respond(204), done: () => record("done") }));
-    assert.deepEqual(ok, { outcome: "done", warnings: [] });
-    const seen = await runJob((record) => ({
-      run: respond(404),
       done: (response) => record(response.status),
     }));
-    assert.deepEqual(seen, { outcome: 404, warnings: [] });
+    assert.match(outcome, /Response with status 503/);
+  });
+
+  it("is passed to done if it is ok", async () => {
+    const result = await runJob((record) => ({
+      run: respond(204),
+      done: (response) => record(response.status),
+    }));
+    assert.deepEqual(result, { outcome: 204, warnings: [] });
   });
 });

@@ -24,3 +24,17 @@ for (const queues of budget([[null, "mail"]], [["spare"], [null], [null, "mail"]
     assert.deepEqual((await app.stored.get("a")).jobs, []);
   });
 }
+
+test("cancel() finds a retry that is between two queues", async () => {
+  const options = {};
+  await using app = await openWithRetries(1_500, options);
+  options.queue = "spare";
+  await movePages(app, 11);
+  assert.equal(await app.ask.cancel(1_051), false, "a job that has begun needs abort");
+  assert.equal(await app.ask.cancel(1_050, { abort: true }), true);
+  assert.equal(await app.ask.cancel(1_050, { abort: true }), false);
+  await movePages(app, 15);
+  const retried = (await app.runsAfter(150_000)).slice(1_500);
+  assert.deepEqual([retried.length, retried.includes(1_050)], [1_499, false]);
+  assert.ok(!(await app.stored.get("a")).jobs.length);
+});

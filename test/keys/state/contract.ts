@@ -143,6 +143,16 @@ export function describeStorageContract(title: string, options: ContractOptions)
       assert.deepEqual([await key("k").add(0), await key("k", "b").add(0)], [35, 15]);
     });
 
+    check(
+      "saves nothing after an ask that follows a change, or a repair of itself",
+      async ({ key }) => {
+        await key("k").add(50);
+        await assert.rejects(key("k").transferByAsk("b/k", 10), { code: "invalid_transaction" });
+        await assert.rejects(key("k").setOwnKey(), { code: "invalid_transaction" });
+        assert.deepEqual([await key("k").add(0), await key("k", "b").add(0)], [50, 0]);
+      },
+    );
+
     check("repeats the outcome of an idempotent call", async ({ key, ref, until, restart }) => {
       const once = (idempotencyKey: string) => ref("k").with({ idempotencyKey });
       await assert.rejects(once("debit").ask.add(-1), /too low/);

@@ -8,6 +8,7 @@ import {
   refuse,
   type State,
 } from "../../../src/actor.ts";
+import { storedKeys } from "../../../src/mod.ts";
 import type { Program } from "./programs.ts";
 
 async function runProgram(ctx: ActorContext, state: State<unknown>, program: Program) {
@@ -55,6 +56,11 @@ export const record = actor(async (ctx: ActorContext, key: string) => {
       ctx.registry.via(to).with({ delay }).send.add(amount);
       add(-amount);
     },
+    transferByAsk(to: string, amount: number) {
+      add(-amount);
+      return ctx.registry.via(to).ask.add(amount);
+    },
+    setOwnKey: () => storedKeys(ctx.registry, "a").set(key, 1_000),
     watch: () => updates.subscribe([count()]),
     async *visit() {
       try {

@@ -26,15 +26,14 @@ async function collectWarnings(init, options = {}) {
 }
 
 describe("an alarm", () => {
-  async function setAlarms(set) {
+  async function countAlarms(set) {
     let alarms = 0;
-    const warnings = await collectWarnings(async (ctx) => {
+    await collectWarnings(async (ctx) => {
       const state = await ctx.state(0);
       ctx.onAlarm(() => alarms++);
       return { use: () => set(state, ctx.clock) };
     });
-    assert.equal(alarms, 3);
-    return warnings;
+    return alarms;
   }
 
   const mistakes = {
@@ -44,58 +43,86 @@ describe("an alarm", () => {
     "a delay in set()": (state) => state.set(1, { alarm: 60_000 }),
   };
   for (const [title, set] of Object.entries(mistakes)) {
-    it(`causes one warning for all keys if it is ${title}`, async () => {
-      const warnings = await setAlarms(set);
-      assert.equal(warnings.length, 1);
-      assert.match(warnings[0], /order\/a sets its alarm .* not a delay\. Use ctx\.clock\.wall/);
+    it(`throws if it is ${title}`, async () => {
+      await assert.rejects(countAlarms(set), { code: "invalid_option", message: /clock\.wall/ });
     });
   }
 
-  it("causes no warning if it is 0, 1 or a real time", async () => {
+  it("runs if it is 0, 1 or a real time", async () => {
     for (const time of [() => 0, () => 1, (clock) => clock.wall() + 1_000]) {
-      assert.deepEqual(await setAlarms((state, clock) => state.alarm = time(clock)), []);
+      assert.equal(await countAlarms((state, clock) => state.alarm = time(clock)), 3);
     }
+  });
+
+  it("runs although init sets it at every start", async () => {
+    let alarms = 0;
+    await collectWarnings(async (ctx) => {
+      const state = await ctx.state(0);
+      const schedule = () => state.alarm = ctx.clock.wall() + 250_000;
+      schedule();
+      ctx.onAlarm(() => {
+        alarms++;
+        schedule();
+      });
+      return { use() {} };
+    }, { idleTimeout: 1_000 });
+    assert.equal(alarms, 6);
   });
 });
 
 for (const kind of ["job", "queued job"]) {
-  describe(`a ${kind} that init replaces`, () => {
-    const poll = (delay) => (ctx, queue) => {
-      const job = ctx.job("poll", {
-        run() {},
-        ...(kind === "queued job" && { queue, concurrency: 1 }),
-      });
-      job.start(null, { id: "next", delay });
-      return { use: () => job.start(null, { id: "next", delay: 200_000 }) };
-    };
+  describe(`a ${kind} that init starts under a fixed ID`, () => {
+    async function countRuns(options) {
+      let runs = 0;
+      await collectWarnings((ctx, queue) => {
+        const schedule = () => job.start(null, { id: "next", delay: 250_000 });
+        const job = ctx.job("poll", {
+          run: () => void runs++,
+          done: schedule,
+          ...(kind === "queued job" && { queue, concurrency: 1 }),
+        });
+        schedule();
+        return { use() {} };
+      }, options);
+      return runs;
+    }
 
-    it("causes one warning for all keys if it was due", async () => {
-      const warnings = await collectWarnings(poll(200_000), { idleTimeout: 1_000 });
-      assert.equal(warnings.length, 1);
-      assert.match(warnings[0], /replaces the due job "poll" in init/);
-    });
-
-    it("causes no warning if it still runs", async () => {
-      assert.deepEqual(await collectWarnings(poll(200_000), { idleTimeout: Infinity }), []);
-      assert.deepEqual(await collectWarnings(poll(0), { idleTimeout: 1_000 }), []);
+    it("runs on time, whether or not its key stops in between", async () => {
+      assert.equal(await countRuns({ idleTimeout: 1_000 }), 6);
+      assert.equal(await countRuns({ idleTimeout: Infinity }), 6);
     });
   });
 }
 
 describe("a pending timer of a key that stops as idle", () => {
   const expire = (ms) => (ctx) => ({ use: () => void ctx.after(ms, () => {}) });
-  const limits = {
-    idleTimeout: { idleTimeout: 1_000 },
-    "idleTimeout and brutal_kill": { idleTimeout: 1_000, shutdown: "brutal_kill" },
-    maxActive: { maxActive: 1 },
-  };
-  for (const [title, options] of Object.entries(limits)) {
-    it(`causes one warning for all keys with ${title}`, async () => {
-      const warnings = await collectWarnings(expire(300_000), options);
-      assert.equal(warnings.length, 1);
-      assert.match(warnings[0], /order\/a .* ctx\.after\(300000\).* state\.alarm or a job/);
+
+  it("throws at the call if its delay reaches idleTimeout", async () => {
+    await assert.rejects(collectWarnings(expire(1_000), { idleTimeout: 1_000 }), {
+      code: "invalid_option",
+      message: /idleTimeout .* state\.alarm or a job/,
     });
-  }
+  });
+
+  it("fires while keepAlive() holds its key", async () => {
+    let fired = 0;
+    await collectWarnings((ctx) => ({
+      use() {
+        const hold = ctx.keepAlive();
+        ctx.after(300_000, () => {
+          fired++;
+          hold[Symbol.dispose]();
+        });
+      },
+    }), { idleTimeout: 1_000 });
+    assert.equal(fired, 3);
+  });
+
+  it("causes one warning for all keys with maxActive", async () => {
+    const warnings = await collectWarnings(expire(300_000), { maxActive: 1 });
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0], /order\/a .* ctx\.after\(300000\).* state\.alarm or a job/);
+  });
 
   it("causes no warning if it is short or repeats", async () => {
     assert.deepEqual(await collectWarnings(expire(500), { idleTimeout: 1_000, maxActive: 1 }), []);
@@ -109,7 +136,7 @@ describe("a pending timer of a key that stops as idle", () => {
       const timer = ctx.after(300_000, () => {});
       ctx.onTerminate(() => timer[Symbol.dispose]());
       return { use() {} };
-    }, { idleTimeout: 1_000 });
+    }, { maxActive: 1 });
     assert.deepEqual(warnings, []);
   });
 });

@@ -5,7 +5,8 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { decodeId, encodeId, toBounds } from "../../../src/keys/storage/entry_ids.ts";
-import { encodeResult, hashCall, replay } from "../../../src/keys/state/outcomes.ts";
+import { hashCall } from "../../../src/keys/state/call_hash.ts";
+import { encodeResult, replay } from "../../../src/keys/state/outcomes.ts";
 
 const EDGES = [0, 0x7f, 0x80, 0x7ff, 0x800, 0xffff, 0x10000, 0x10ffff]
   .map((point) => String.fromCodePoint(point));
@@ -56,13 +57,13 @@ test("the hash of a call covers the contents of each kind of argument", () => {
   for (const hashing of [{ sha256 }, { sha256Hex }]) {
     for (const [value, form] of forms) {
       const expected = sha256Hex(JSON.stringify(["add", form])).slice(0, 16);
-      assert.equal(hashCall(hashing, "add", [value]).call, expected);
+      assert.equal(hashCall(hashing, "add", [value]).hash.call, expected);
     }
   }
 });
 
 test("a saved outcome distinguishes null, NaN and infinite arguments, unless it predates that", () => {
-  const hash = (max) => hashCall({ sha256: () => createHash("sha256") }, "limit", [{ max }]);
+  const hash = (max) => hashCall({ sha256: () => createHash("sha256") }, "limit", [{ max }]).hash;
   const values = [null, NaN, Infinity, -Infinity];
   const older = JSON.stringify({ call: hash(null).call, result: "old" });
   for (const first of values) {

@@ -29,7 +29,6 @@ for (const [name, createStorage] of Object.entries(STORAGES)) {
         noteContext(place, user);
         note(`${place}: request`, user, ctx.request?.meta.user);
         await audit.ask.record(`${place}: ask`, user);
-        await audit.send.record(`${place}: send`, user);
         await ctx.transaction(() => audit.send.record(`${place}: transaction`, user));
       };
       const job = ctx.job("job", {
@@ -78,7 +77,7 @@ for (const [name, createStorage] of Object.entries(STORAGES)) {
       "outliving promise: tell",
       "sent: context",
     ]);
-    assert.equal(listPlaces("own").length, 11);
+    assert.equal(listPlaces("own").length, 9);
   });
 }
 

@@ -8,7 +8,7 @@ import type { JobId, Position } from "../schedule.ts";
 import { jobsIn, selectEntry } from "../stored_jobs.ts";
 import type { EntryRange, StoredEntry } from "../../storage/records.ts";
 import type { SavedData } from "../../state/saved_data.ts";
-import { AFTER_QUEUED, type IdEntry, type Lane, queuedIdsIn } from "./stored_lanes.ts";
+import { AFTER_QUEUED, type IdEntry, type Lane, movingIdsIn, queuedIdsIn } from "./stored_lanes.ts";
 
 /** The number of records that are read at a time. Each can have 4 MiB. */
 export const RECORDS_PER_READ = 100;
@@ -75,6 +75,15 @@ export class QueuedEntries {
   setId(name: string, id: JobId, entry: IdEntry): void {
     const isEmpty = entry.waiting === undefined && entry.begun.length === 0;
     this.#changes.setEntry(queuedIdsIn(name), encodeId(id), isEmpty ? null : JSON.stringify(entry));
+  }
+
+  async readMoving(name: string, id: JobId): Promise<Position[]> {
+    return JSON.parse(await this.#read(movingIdsIn(name), encodeId(id)) ?? "[]");
+  }
+
+  setMoving(name: string, id: JobId, positions: readonly Position[]): void {
+    const json = positions.length === 0 ? null : JSON.stringify(positions);
+    this.#changes.setEntry(movingIdsIn(name), encodeId(id), json);
   }
 
   /** Reads an ID ahead of its use, so that the reads of several operations overlap. */

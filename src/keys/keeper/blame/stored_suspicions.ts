@@ -8,7 +8,11 @@ import type { Interruptions } from "./rule.ts";
 
 /** Separates the key from the ID of the work in the `key` column. No ID contains it. */
 const SEPARATOR = "\0";
-/** The `attempts` column holds `count + alone * ALONE_UNIT`. */
+/**
+ * One column, `attempts`, holds two numbers as `count + alone * ALONE_UNIT`. `count` is the number of
+ * crashes that have interrupted the work, and `alone` is the number of those in which it was the only
+ * suspect. For example, 2,005 means five crashes, two of them as the only suspect.
+ */
 const ALONE_UNIT = 1_000;
 /** The time to collect keys for a warning, and then for the warning to reach the log. */
 const ANNOUNCE_MS = 50;

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { clockStart, threadClock } from "../../../../src/actors/runtime/threads/mod.ts";
+import { VERSION } from "../../../../src/actors/util/version.ts";
 import type { Write } from "../../../../src/keys/replicas/database/key_data.ts";
 import type { Database } from "../../../../src/keys/replicas/database/database.ts";
 import { MemoryDatabase } from "../../../../src/keys/replicas/database/memory_database.ts";
@@ -172,6 +173,31 @@ describeOnServer("PostgresDatabase", (open) => {
       assert.deepEqual([await saved, await other.remove(null)], [true, true]);
     });
   }
+
+  it("frees the shards of removed members while foreign keys are disabled", async () => {
+    await using service = await open();
+    const pool = service.createPool({ options: "-c session_replication_role=replica" });
+    const database = await populate(connect(service, pool));
+    assert.equal(await move(database, "a", "b"), "b");
+    await database.remove("b");
+    assert.equal((await readShards(database))[write("x").shard]![0], null);
+    assert.equal(await move(database, "a", "a"), "a");
+    await service.sql(EXPIRE);
+    assert.equal(await database.remove(null), true);
+    assert.ok((await readShards(database)).every(([owner]) => owner === null));
+  });
+
+  it("lets a replica take the shards of a member that is missing, and announce its release", async () => {
+    await using service = await open();
+    const first = await service.start();
+    await first.addAll(1);
+    await first.system.shutdown();
+    await service.sql(`SET session_replication_role = replica;
+      UPDATE troupe_shards SET owner = 'crashed.1'`);
+    await (await service.start()).addAll(2);
+    const members = await service.sql("SELECT info ->> 'release' AS release FROM troupe_members");
+    assert.deepEqual(members, [{ release: VERSION }]);
+  });
 
   it("rejects saves to shards whose rows are missing, as after a restore", async () => {
     await using service = await open();
