@@ -22,7 +22,7 @@ without:
     - when: { event: peer.down }
       say: "{peer} crashes.\n\nAs in a power failure, the unwritten vote is lost."
     - when: { event: win, nth: 3 }
-      say: "Two winners in epoch {epoch}!\n\nAfter its restart, {peer} voted again, this time for itself. {previous} had already won this epoch."
+      say: "Two winners in epoch {epoch}!\n\nAfter its restart, peer-3 voted again, this time for {peer}. {previous} had already won this epoch."
     - when: { event: win, nth: 3, after: 500ms }
       say: "When should the vote have been written?"
 notes:

@@ -53,9 +53,9 @@ test("a matrix prints a table, saves a chart, and shows its settings in lists, C
     (await troupe(`export ${words}`)).stdout.trim().split("\r\n");
   const all = await csv("latest --matrix");
   assert.ok(all[0]!.endsWith(`,split,${HEARTBEAT},${TIMEOUT},lowerBounds`));
-  assert.deepEqual([all.length, all[1]!.split(",").slice(-2)], [13, ["20ms", "60ms..120ms"]]);
+  assert.deepEqual([all.length, all[1]!.split(",").slice(-3, -1)], [13, ["20ms", "60ms..120ms"]]);
   assert.deepEqual(await csv("latest"), [all[0], ...all.slice(7)]);
-  assert.match((await csv("latest~2"))[0]!, /,split$/);
+  assert.match((await csv("latest~2"))[0]!, /,split,lowerBounds$/);
   assert.match(
     (await troupe("export latest~2 --matrix")).stderr,
     /is not part of a matrix run/,

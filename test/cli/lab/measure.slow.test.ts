@@ -81,8 +81,8 @@ test("a failover that cannot finish is a lower bound in every output", async () 
   assert.match((await lab.troupe("show")).stdout, /median > 4\d\d ms .*\n.* 2 of 2 unfinished/);
   assert.match((await lab.troupe("compare")).stdout, /B - A +at least \d+ ms/);
   assert.match(
-    (await lab.troupe("export")).stderr,
-    /omits 2 unfinished failovers\. unavailableMs is a lower bound in 2 runs/,
+    (await lab.troupe("export")).stdout,
+    /(,4\d\d(\.\d+)?,,,2,unavailableMs allMs\r\n.*){2}/,
   );
   const samples = await lab.troupe("export --matrix --format samples --metric failover");
   const rows = samples.stdout.trim().split("\r\n").map((line) =>

@@ -30,8 +30,8 @@ test("fuzz --set needs a file", async () => {
   assert.match(output, /--set applies only to a scenario file/);
 });
 
-test("run prints a note on a misspelled method in a threshold on several runs", async () => {
+test("run is inconclusive if a threshold on several runs has a misspelled method", async () => {
   const { code, output } = await runOnTicker("run", "--runs", "2", "--set", "params.count=1");
-  assert.equal(code, 0, output);
-  assert.match(output, /nothing called the method "tkae"\. Did you mean "take"\?/);
+  assert.equal(code, 3, output);
+  assert.match(output, /no actor has the method "tkae"\. Did you mean "take"\?/);
 });

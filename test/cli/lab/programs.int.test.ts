@@ -31,9 +31,8 @@ test("--set, --matrix, --reuse and replay apply to the params of a program", asy
   assert.match(rejected.stderr, /Write params\.peers, and read c\.params\.peers/);
 });
 
-test("a summary shows thresholds in their unit, and has no note on slow beside the load", async () => {
+test("a summary shows thresholds in their unit", async () => {
   await using dir = await tempDir();
-  await dir.write("p.scenario.mjs", PROGRAM);
   await dir.write(
     "s.yaml",
     "scenario: s\ncluster: { peers: 2 }\nfaults: [{ at: 0s, do: slow, who: all, by: 1ms }]\n" +
@@ -44,7 +43,4 @@ test("a summary shows thresholds in their unit, and has no note on slow beside t
   assert.match(await print("s.yaml"), /peer:busy\.max < 80% /);
   const pooled = await print("s.yaml", "--runs", "2");
   assert.match(pooled, /peer:busy\.max < 80% +peer:busy\.max is [\d.]+% /);
-  assert.doesNotMatch(pooled, /did not delay/);
-  assert.match(await print("p.scenario.mjs"), /did not delay/);
-  assert.doesNotMatch(await print("p.scenario.mjs", "--measure", "peer:busy"), /did not delay/);
 });

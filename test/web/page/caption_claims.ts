@@ -114,9 +114,10 @@ export const CLAIMS: Readonly<Record<string, (facts: Facts, a: string, b: string
     f.t - (f.events("election.deny", peer).at(-1)?.t ?? -Infinity) < 5,
   "@ starts an election.*timeout": (f, peer) =>
     f.last("election.forget", "why", peer) === "timeout",
-  "@ voted again, this time for itself": (f, peer) =>
-    f.events("election.grant", peer).at(-1)?.epoch ===
-      f.events("election.candidate", peer).at(-1)?.epoch,
+  "@ voted again, this time for @": (f, peer, candidate) => {
+    const [first, second] = f.events("election.grant", peer).slice(-2);
+    return first?.epoch === second?.epoch && second?.data?.["candidate"] === candidate;
+  },
   "the heartbeats stop": (f) => f.trackers.length === 0,
   "there is no tracker|the tracker is down": (f) => f.trackers.length === 0,
   "two trackers at once": (f) => f.trackers.length === 2,

@@ -334,7 +334,7 @@ export default scenario("a program", async (c) => {
   const own = await run(["shrink", "--check", "my own"], { cwd });
   assert.match(own.stderr, /"my own" is an assertion in the scenario's code/);
   const small = await run(["shrink", "--within", "500ms"], { cwd });
-  assert.match(small.stdout, /^9 faults -> \d .*-per-epoch \(I\d\)/, small.stderr);
+  assert.match(small.stdout, /^9 faults -> \d .* \(I\d\) fails/, small.stderr);
 });
 
 test("troupe schema prints a JSON Schema", async () => {
