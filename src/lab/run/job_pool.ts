@@ -7,7 +7,7 @@ import { heapState } from "../../actors/runtime/core/platform.ts";
 import { workerEntry } from "../../actors/runtime/threads/portability.ts";
 import { collectConsole, inheritConsole } from "../../actors/runtime/threads/redirect_console.ts";
 import {
-  allocatePrintedBytes,
+  allocateOutputMemory,
   collectOutput,
   sendOutputAtOnce,
 } from "../../actors/runtime/threads/thread_output.ts";
@@ -100,13 +100,13 @@ export class JobPool<T, A> implements AsyncDisposable {
   }
 
   #startWorker(): Worker {
-    const printed = allocatePrintedBytes();
+    const output = allocateOutputMemory();
     const worker = new Worker(workerEntry(this.#module), {
-      workerData: { printed },
+      workerData: { output },
       // Without a limit of its own, a thread that exhausts its heap ends the process on Deno.
       resourceLimits: { maxOldGenerationSizeMb: Math.floor(heapState().limit / 2 ** 20) },
     });
-    if (printed !== undefined) collectOutput(worker, printed);
+    if (output !== undefined) collectOutput(worker, output);
     const jobs: Job<T, A>[] = [];
     this.#workers.set(worker, jobs);
     collectConsole(worker);
@@ -149,7 +149,7 @@ function passReport<T, A>(job: Job<T, A> | undefined, report: unknown): void {
 export function serveJobs<T, A>(
   work: (task: T, report: (value: unknown) => void) => A | Promise<A>,
 ): void {
-  if (workerData.printed !== undefined) sendOutputAtOnce(workerData.printed);
+  if (workerData.output !== undefined) sendOutputAtOnce(workerData.output);
   inheritTsx();
   inheritConsole();
   const report = (value: unknown): void => parentPort?.postMessage({ report: value });
