@@ -275,7 +275,7 @@ function endLines(input: SummaryInput, summary: Summary, style: Style): string[]
 
 /** The notes report an early stop, inconclusive runs, or an expected failure. */
 function listVerdictNotes(
-  { schedule: { fails }, verdict: { verdict, seeds } }: SummaryInput,
+  { schedule: { fails }, verdict: { verdict, seeds, unfinished } }: SummaryInput,
   { runs }: Summary,
 ): string[] {
   const planned = pluralize(seeds.length, "run");
@@ -283,10 +283,11 @@ function listVerdictNotes(
   const shown = {
     pass: "failed as expected",
     fail: undefined,
-    inconclusive: "was expected to fail, but never did",
+    inconclusive: runs.fail === 0 ? "was expected to fail, but never did" : undefined,
   }[verdict];
   return [
     ...(runs.all < seeds.length ? [`stopped after ${runs.all} of ${planned}`] : []),
+    ...(unfinished ? ["killed or still running"] : []),
     ...(decided < runs.all ? [`${decided} of ${pluralize(runs.all, "run")} conclusive`] : []),
     ...(fails !== undefined && shown !== undefined ? [`${fails} ${shown}`] : []),
   ];

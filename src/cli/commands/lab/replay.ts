@@ -44,12 +44,13 @@ export const replay: CliCommand = {
   },
   async run(options, { io, args, json, out, signal }) {
     const { seed: wanted, until = Infinity } = options as ReplayOptions;
-    const { findRun, scheduleForReplay } = await import("../../../lab/run_folder/mod.ts");
+    const { findRun, loadOutcome, scheduleForReplay } = await import(
+      "../../../lab/run_folder/mod.ts"
+    );
     const { concretise, runIsolated } = await import("../../../lab/run/mod.ts");
     const folder = await findRun(io.cwd, getRunArgument(args));
     const results = await requireResults(folder);
-    const verdict = await folder.verdict();
-    const summary = await folder.summary();
+    const { verdict, summary } = await loadOutcome(folder);
     const seed = wanted ?? summary?.worst ?? results[0]?.seed;
     const before = results.find((result) => result.seed === seed);
     if (before === undefined) {
@@ -57,11 +58,11 @@ export const replay: CliCommand = {
         `${folder.id} has no run with seed ${seed}, expected one of ${formatSeeds(results)}`,
       );
     }
-    const schedule = scheduleForReplay(await folder.schedule(), verdict?.thresholds);
+    const schedule = scheduleForReplay(await folder.schedule(), verdict.thresholds);
     // A run on real threads (`live` mode) is not deterministic, so its seed alone does not
     // reproduce it. Replay the faults that the run actually injected, with the same times and
     // targets.
-    const same = verdict?.mode === "live" ? concretise(schedule, before.fired) : schedule;
+    const same = verdict.mode === "live" ? concretise(schedule, before.fired) : schedule;
     const isSystem = schedule.system !== undefined;
     const formatter = isSystem ? new SystemTraceFormatter(out) : new ClusterTraceFormatter(out);
     const origin = isSystem ? "the system had started" : "the first tracker was elected";
@@ -76,7 +77,7 @@ export const replay: CliCommand = {
       else for (const text of formatter.format(line)) io.stdout.write(`${text}\n`);
     };
     const runOptions = { seed: before.seed, mode: before.mode, signal, onLine: printLine };
-    const again = verdict?.file !== undefined && isCode(verdict.file)
+    const again = verdict.file !== undefined && isCode(verdict.file)
       ? await rerunCodeScenario(resolveScenarioPath(folder.path, verdict.file, io.cwd), {
         ...runOptions,
         params: schedule.programParams ?? {},

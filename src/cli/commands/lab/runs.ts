@@ -73,6 +73,7 @@ export const runs: CliCommand = {
     for (const folder of await listRuns(io.cwd)) {
       if (rows.length >= number) break;
       const verdict = await folder.verdict();
+      const plan = verdict ?? await folder.plan();
       const schedule = await folder.schedule();
       if (wanted !== undefined && verdict?.verdict !== wanted) continue;
       if (name !== undefined && !schedule.name.includes(name)) continue;
@@ -84,11 +85,11 @@ export const runs: CliCommand = {
       rows.push([
         folder.id,
         verdict === undefined ? "interrupted" : formatVerdict(verdict.verdict, out).trim(),
-        verdict?.mode ?? "",
-        verdict === undefined ? "" : await formatRunCount(folder, verdict.seeds.length),
-        printable(verdict?.matrix?.scenario ?? schedule.name),
+        plan?.mode ?? "",
+        plan === undefined ? "" : await formatRunCount(folder, plan.seeds.length),
+        printable(plan?.matrix?.scenario ?? schedule.name),
       ]);
-      settings.push(verdict?.matrix?.settings ?? {});
+      settings.push(plan?.matrix?.settings ?? {});
     }
     if (!json) {
       const keys = [...new Set(settings.flatMap((one) => Object.keys(one)))];
@@ -110,8 +111,19 @@ export const runs: CliCommand = {
 
 /** Ctrl+C and `--bail` can end a run before its last seed. */
 async function formatRunCount(folder: RunFolder, planned: number): Promise<string> {
-  const finished = (await folder.summary())?.runs.all ?? 0;
+  const finished = (await folder.summary())?.runs.all ?? countResults(folder);
   return finished < planned ? `${finished} of ${planned}` : String(planned);
+}
+
+/** A killed experiment has no summary. Counts the results up to the first that is corrupt. */
+function countResults(folder: RunFolder): number {
+  let count = 0;
+  try {
+    for (const _result of folder.streamResults()) count++;
+  } catch {
+    // One damaged folder must not hide the others from the list.
+  }
+  return count;
 }
 
 async function explainEmptyList(

@@ -38,23 +38,17 @@ export const show: CliCommand = {
           ? jsonLine({ ...table, rows })
           : `${matrixLines(buildMatrixTable(table), out).join("\n")}\n`,
       );
-      return table.rows.length < table.planned ? EXIT.inconclusive : EXIT.ok;
+      const isUnfinished = members.some(({ verdict }) => verdict.unfinished);
+      return isUnfinished || table.rows.length < table.planned ? EXIT.inconclusive : EXIT.ok;
     }
-    const [schedule, verdict, summary] = [
-      await run.schedule(),
-      await run.verdict(),
-      await run.summary(),
-    ];
-    if (verdict === undefined) {
-      io.stdout.write(json ? jsonLine({ id: run.id, schedule }) : `${run.id} was interrupted\n`);
-      return EXIT.inconclusive;
-    }
+    const { loadOutcome } = await import("../../../lab/run_folder/outcome.ts");
+    const [schedule, { verdict, summary }] = [await run.schedule(), await loadOutcome(run)];
     const folder = relative(io.cwd, run.path) || ".";
     const { called } = io;
     const lines = summaryLines({ schedule, verdict, summary, folder, called }, out);
     io.stdout.write(
       json ? jsonLine({ ...verdict, folder, summary }) : `${lines.join("\n")}\n`,
     );
-    return EXIT.ok;
+    return verdict.unfinished ? EXIT.inconclusive : EXIT.ok;
   },
 };

@@ -7,6 +7,7 @@ import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import type { RunFolder } from "../../../lab/run_folder/mod.ts";
 import { loadMatrix } from "../../../lab/run_folder/matrix.ts";
 import { loadNotes } from "../../../lab/run_folder/notes.ts";
+import { loadOutcome } from "../../../lab/run_folder/outcome.ts";
 import { chooseTracedSeed } from "../../../lab/run_folder/run_and_save.ts";
 import { findSeedBeyondThreshold } from "../../../lab/run_folder/seed_to_inspect.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
@@ -59,14 +60,14 @@ async function loadReportInput(
   folder: RunFolder,
   { title, called = "troupe", localFolders = [], facts }: ReportFacts,
 ): Promise<ReportInput> {
-  const [schedule, results, verdict, matrix] = await Promise.all([
+  const [schedule, results, { verdict }, matrix] = await Promise.all([
     folder.schedule(),
     folder.results(),
-    folder.verdict(),
+    loadOutcome(folder),
     loadMatrix(folder, chooseMatrixStats),
   ]);
   const policies = await loadPolicies(folder);
-  const files = [schedule.system, verdict?.file].flatMap((file) => file ?? []);
+  const files = [schedule.system, verdict.file].flatMap((file) => file ?? []);
   const folders = [
     ...files.map((file) => dirname(resolve(folder.root, file))),
     ...policies.map(({ folder }) => folder),
@@ -79,14 +80,15 @@ async function loadReportInput(
   ]);
   const notes = await loadNotes(folder, results);
   removePaths([schedule, results, verdict, matrix, notes]);
-  const replay = verdict?.replay ?? `troupe replay ${folder.id}`;
   return {
     schedule: title === undefined ? schedule : { ...schedule, name: title },
     results,
     notes,
-    ...(verdict &&
-      { verdict: verdict.verdict, thresholds: verdict.thresholds, planned: verdict.seeds.length }),
-    ...(matrix && verdict?.matrix && {
+    verdict: verdict.verdict,
+    thresholds: verdict.thresholds,
+    planned: verdict.seeds.length,
+    isUnfinished: verdict.unfinished === true,
+    ...(matrix && verdict.matrix && {
       matrix: title === undefined ? matrix : { ...matrix, scenario: title },
       settings: verdict.matrix.settings,
     }),
@@ -95,11 +97,11 @@ async function loadReportInput(
       { name: "Scenario", text: await writeYaml(schedule) },
       ...policies.flatMap(({ name, text }) => text ? { name: `Policy ${name}`, text } : []),
     ],
-    commands: [replay, ...(verdict?.again === undefined ? [] : [verdict.again])]
+    commands: [verdict.replay, ...(verdict.again === undefined ? [] : [verdict.again])]
       .map((line) => line.replace(/^troupe(?= )/, () => called)),
     facts: {
       run: folder.id,
-      ...(verdict && { began: verdict.time }),
+      began: verdict.time,
       ...facts,
     },
   };
