@@ -82,7 +82,7 @@ class Dam {
     this.gate.tell.open();
     const all: number[] = [];
     await eventually(`${count} to arrive`, async () => {
-      all.push(...await this.sink.with({ timeout: Infinity }).ask.taken());
+      for (const taken of await this.sink.with({ timeout: Infinity }).ask.taken()) all.push(taken);
       return all.length >= count;
     });
     return all;

@@ -135,6 +135,19 @@ it("a first tell waits for a registry that is down for longer than its timeout",
   assert.deepEqual([t.handled, t.deadLetters], [[1], []]);
 });
 
+it("a first tell arrives if its lookup takes longer than the registry's timeout", async () => {
+  await using t = await start();
+  const worker = actor((ctx) => ({ run: () => ctx.registry.via("orders").tell.take(1) }));
+  const ref = await t.world.system.spawn(worker, undefined, { placement: "thread" });
+  const registry = await t.world.registry.whereis("troupe.registry");
+  t.world.hang(registry);
+  await ref.ask.run();
+  await t.world.advance(6_000);
+  t.world.resume(registry);
+  await t.world.advance(6_000);
+  assert.deepEqual([t.handled, t.deadLetters], [[1], []]);
+});
+
 it("a tell to a missing method is reported once", async () => {
   await using t = await start();
   t.tell.taek(1);

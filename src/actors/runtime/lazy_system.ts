@@ -8,6 +8,7 @@ import { ASYNC_CONTEXTS } from "./core/platform.ts";
 import { createSystem } from "./create_system.ts";
 import { detectBuild } from "./threads/build_detection.ts";
 import type { ActorSystem, SystemOptions } from "./threads/mod.ts";
+import { ignoreDroppedTells } from "./core/dropped_tells.ts";
 
 type Start = () => Promise<ActorSystem>;
 
@@ -56,7 +57,7 @@ export function lazySystem(
     try {
       await setUp(system);
     } catch (error) {
-      await system.shutdown();
+      await system.shutdown().catch(ignoreDroppedTells);
       throw error;
     }
     return system;
@@ -69,7 +70,10 @@ export function lazySystem(
 
 function replaceSystem(slot: Slot): Promise<ActorSystem> {
   const { start, current: previous } = slot;
-  const stopped = previous?.system.then((system) => system.shutdown(), () => {});
+  const stopped = previous?.system.then(
+    (system) => system.shutdown().catch(ignoreDroppedTells),
+    () => {},
+  );
   const startDetached = (): Promise<ActorSystem> => ASYNC_CONTEXTS.empty().runInAsyncScope(start);
   const system = Promise.resolve(stopped).then(startDetached).catch((error) => {
     if (slot.current?.system === system) slot.current = undefined;
