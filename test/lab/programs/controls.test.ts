@@ -7,7 +7,6 @@ import {
   runSchedule,
   scenario,
 } from "../../../src/lab.ts";
-import { warningsIn } from "../../support/spelling.ts";
 
 async function run(
   cluster: Parameters<Controls["start"]>[0],
