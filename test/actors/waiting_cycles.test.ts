@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { failureSignature } from "../../src/actors/simulation/search/shrinking.ts";
-import { actor, child, fromModule, keyed, supervisor } from "../../src/mod.ts";
+import { actor, type AnyRef, child, fromModule, keyed, supervisor } from "../../src/mod.ts";
 import { simulate } from "../../src/testing.ts";
 import { simulatedStorage } from "../keys/replicas/simulated.ts";
 import { costly } from "../support/costly.ts";
@@ -37,6 +37,62 @@ for (const replicas of [0, 3]) {
     assert.deepEqual(listCycle(error), [first, ...others, first]);
   });
 }
+
+for (const placement of ["local", "thread"] as const) {
+  test(`an ask that a finished method began closes no cycle (${placement})`, async () => {
+    const outcomes: Promise<string>[] = [];
+    const manager = actor((ctx) => ({
+      begin() {
+        outcomes.push(ctx.registry.via("worker").ask.work().catch(({ code }) => code));
+      },
+      rest: () => ctx.registry.via("sleeper").ask.sleep(),
+      settings: () => "settings",
+    }));
+    const worker = actor((ctx) => ({
+      work: () => ctx.sleep(100).then(() => ctx.registry.via("manager").ask.settings()),
+    }));
+    await using world = await simulate({ seed: 1 });
+    const ref = await world.spawn(manager, undefined, { name: "manager" });
+    await world.spawn(worker, undefined, { name: "worker", placement });
+    const sleeper = actor((ctx) => ({ sleep: () => ctx.sleep(500) }));
+    await world.spawn(sleeper, undefined, { name: "sleeper" });
+    // The first call looks up the name, so it leaves while the next method is running.
+    for (const isBusy of [true, true, false]) {
+      ref.tell.begin();
+      if (isBusy) ref.tell.rest();
+      await world.advance(1_000);
+    }
+    assert.deepEqual(await Promise.all(outcomes), ["settings", "settings", "settings"]);
+  });
+}
+
+test("a child's init can ask a parent whose method does not await the spawn", async () => {
+  const poller = actor(async (_ctx, parent: AnyRef) => {
+    await parent.ask.settings();
+    return {};
+  });
+  let spawned: Promise<unknown> | undefined;
+  const parent = actor((ctx) => ({
+    async begin() {
+      spawned = ctx.spawn(poller, ctx.self);
+      await ctx.sleep(2_000);
+    },
+    settings() {},
+  }));
+  await using world = await simulate({ seed: 1 });
+  await (await world.spawn(parent)).ask.begin();
+  await world.advance(100);
+  assert.ok(await spawned);
+});
+
+test("the chain of a request lists only the waiting actors", async () => {
+  const link = actor((ctx) => ({
+    pass: ([next, ...rest]: AnyRef[]) => next ? next.ask.pass(rest) : ctx.request?.chain,
+  }));
+  await using world = await simulate({ seed: 1 });
+  const [a, b, c] = [await world.spawn(link), await world.spawn(link), await world.spawn(link)];
+  assert.deepEqual(await a.ask.pass([b, c]), [a.id, b.id]);
+});
 
 const account = actor((ctx) => ({
   balance: () => 0,
