@@ -9,6 +9,11 @@ type NestedNamesListener = (of: ActorId, names: readonly string[]) => void;
 /** The listener of each supervisor on this thread. */
 export const NESTED_NAMES_LISTENERS: CellSlot<NestedNamesListener> = new CellSlot();
 
+/** The internal group of the supervisors whose restart of `name` is held up by a timed-out start. */
+export function stalledGroup(name: string): string {
+  return `troupe.stalled/${name}`;
+}
+
 /** The internal group of the supervisors that expect `name` and are above its direct supervisor. */
 export function ancestorsGroup(name: string): string {
   return `troupe.ancestors/${name}`;

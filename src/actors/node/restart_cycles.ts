@@ -1,5 +1,5 @@
-// A call waits for a nested restart, unless that restart waits for the call. This file detects the
-// exception, and fails the call with `noproc`, as at the first start of the nested supervisor.
+// A call waits for a restart, unless that restart waits for the call. This file detects the
+// exception, and fails the call with `noproc`.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
 import type { Request } from "../cell/request.ts";
@@ -8,6 +8,7 @@ import { DeadlockError, NoProcError } from "../errors.ts";
 import { NOPROC } from "../exit_reason.ts";
 import type { ActorId } from "../ids.ts";
 import type { RestartWatch } from "../refs/make_ref.ts";
+import { placeholderId } from "../refs/name_refs.ts";
 import { markRelayed } from "../refs/relayed_errors.ts";
 import type { MessagesOut } from "./messages_out.ts";
 import type { NodeBase } from "./node_base.ts";
@@ -57,9 +58,9 @@ export class RestartCycles {
     const caller = findBlockedActor(cell);
     if (caller === undefined) return undefined;
     const { work } = cell;
-    const { isBlocked, current } = work;
+    const { isBlocked, workNumber } = work;
     // A method that has returned did not await the ask.
-    const isRelevant = (): boolean => !isBlocked || work.isBlocked && work.current === current;
+    const isRelevant = (): boolean => !isBlocked || work.workNumber === workNumber;
     return (name, method, reject) => this.#watch({ caller, name, method, isRelevant, reject });
   }
 
@@ -140,11 +141,20 @@ export class RestartCycles {
     outdated: WaitGraph | undefined,
   ): Promise<ActorId[] | undefined> {
     const graph = await this.waiters.search(caller, outdated);
-    if (!graph.hasWaiters(caller)) return undefined;
-    if (target !== undefined && graph.findPath(target.id, caller) === undefined) return undefined;
+    const { callers, owner, unawaited, hasQueue } = graph.waitsOf(caller);
+    if (unawaited?.includes(name)) return undefined;
+    const mayBlock = target === undefined
+      ? callers.length > 0 || owner !== undefined
+      : graph.findPath(target.id, caller) !== undefined;
+    if (!mayBlock && !hasQueue) return undefined;
     // If the registry is down, the call keeps waiting.
-    const restarting = await this.#base.names.listRestartingAncestors(name).catch(() => []);
-    return restarting.map((id) => graph.findPath(id, caller)).find((path) => path !== undefined);
+    const restart = await this.#base.names.describeRestart(name).catch(() => undefined);
+    if (restart === undefined) return undefined;
+    const sources = mayBlock ? [...restart.supervisors, placeholderId(name)] : [];
+    const cycle = sources.map((id) => graph.findPath(id, caller)).find((path) => path);
+    // After a start has timed out, any queued ask may be one whose link to the start is invisible.
+    return cycle?.filter((id) => id !== placeholderId(name)) ??
+      (restart.isStalled && hasQueue ? [caller] : undefined);
   }
 
   #reject({ caller, name, method, reject }: WaitingCall, cycle: readonly ActorId[]): void {

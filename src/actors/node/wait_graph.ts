@@ -2,23 +2,38 @@
 
 import type { ActorId } from "../ids.ts";
 
+/** The waits that involve one actor. Only the actor's own thread knows them. */
+export interface Waits {
+  readonly name?: string | undefined;
+  /** The actors that have asked this actor while their mailbox is blocked. */
+  readonly callers: readonly ActorId[];
+  /** What waits for this actor's start or exit: its parent, or the placeholder ID of its name. */
+  readonly owner?: ActorId | undefined;
+  /** The names or IDs of the actors that this actor's `init` has asked without waiting. */
+  readonly unawaited?: readonly string[];
+  /** Whether any ask is queued in this actor's mailbox. */
+  readonly hasQueue?: boolean;
+}
+
+export const NO_WAITS: Waits = { callers: [] };
+
 interface Vertex {
   readonly id: ActorId;
   /** The vertices for which this one waits directly. */
   readonly awaited: Set<Vertex>;
   isListed: boolean;
-  hasWaiters: boolean;
+  waits: Waits;
 }
 
 /** Lists each actor's waiters only once, however many searches pass through the actor. */
 export class WaitGraph {
-  readonly #listWaiters: (of: ActorId) => Promise<ActorId[]> | ActorId[];
+  readonly #listWaits: (of: ActorId) => Promise<Waits> | Waits;
   readonly #vertices = new Map<ActorId, Vertex>();
   #explored: Promise<unknown> = Promise.resolve();
 
-  /** @param listWaiters returns the actors that wait directly for an actor, and never rejects */
-  constructor(listWaiters: (of: ActorId) => Promise<ActorId[]> | ActorId[]) {
-    this.#listWaiters = listWaiters;
+  /** @param listWaits must not reject */
+  constructor(listWaits: (of: ActorId) => Promise<Waits> | Waits) {
+    this.#listWaits = listWaits;
   }
 
   /** Adds every actor that waits for `first`, directly or indirectly. */
@@ -28,15 +43,18 @@ export class WaitGraph {
     await this.#explored;
   }
 
-  hasWaiters(of: ActorId): boolean {
-    return this.#getVertex(of).hasWaiters;
+  waitsOf(id: ActorId): Waits {
+    return this.#getVertex(id).waits;
   }
 
   /** Returns the actors through which `first` waits for `last`, including both, if it does. */
   findPath(first: ActorId, last: ActorId): ActorId[] | undefined {
     const paths = new Map([[this.#getVertex(first), [first]]]);
-    for (const [{ awaited }, path] of paths) {
-      for (const next of awaited) if (!paths.has(next)) paths.set(next, [...path, next.id]);
+    for (const [{ awaited, waits }, path] of paths) {
+      for (const next of awaited) {
+        if (paths.has(next) || waits.unawaited?.includes(next.waits.name ?? next.id)) continue;
+        paths.set(next, [...path, next.id]);
+      }
     }
     return paths.get(this.#getVertex(last));
   }
@@ -44,16 +62,17 @@ export class WaitGraph {
   async #visit(vertex: Vertex): Promise<void> {
     if (vertex.isListed) return;
     vertex.isListed = true;
-    const listed = await this.#listWaiters(vertex.id);
+    vertex.waits = await this.#listWaits(vertex.id);
+    const { callers, owner } = vertex.waits;
+    const listed = owner === undefined ? callers : [...callers, owner];
     const waiters = new Set(listed.map((waiter) => this.#getVertex(waiter)));
-    vertex.hasWaiters = waiters.size > 0;
     for (const { awaited } of waiters) awaited.add(vertex);
     await Promise.all([...waiters].map((waiter) => this.#visit(waiter)));
   }
 
   #getVertex(id: ActorId): Vertex {
     const vertex = this.#vertices.get(id) ??
-      { id, awaited: new Set(), isListed: false, hasWaiters: false };
+      { id, awaited: new Set(), isListed: false, waits: NO_WAITS };
     this.#vertices.set(id, vertex);
     return vertex;
   }

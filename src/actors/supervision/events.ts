@@ -170,6 +170,8 @@ export type SupervisorEffect =
     readonly added: readonly string[];
     readonly gone: readonly string[];
   }
+  /** Replaces the names whose restart is held up by a start that has timed out. */
+  | { readonly kind: "stall"; readonly names: readonly string[] }
   | { readonly kind: "reply"; readonly request: number; readonly answer: SupervisorReply }
   | { readonly kind: "report"; readonly report: SupervisorReport }
   /** Reports that all static children have started. */

@@ -1,4 +1,4 @@
-// A call waits for a nested restart, unless that restart waits for the call.
+// A call waits for a restart, unless that restart waits for the call.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
@@ -260,4 +260,84 @@ it("a nested restart recovers after a timeout if its wait for a call is invisibl
   await assert.rejects(world.registry.via("database").ask.fail());
   await world.advance(7_000);
   assert.equal(await world.registry.via("second").with({ timeout: 50 }).ask.work(), "done");
+});
+
+/** Supervises `children` directly, or in a supervisor that gives up at their first crash. */
+const TREES = {
+  plain: (children) => children,
+  nested: (children) => [named("inner", supervisor({ intensity: 0 }, children))],
+};
+
+for (const [shape, wrap] of Object.entries(TREES)) {
+  describe(`a ${shape} restart`, () => {
+    /** Crashes the worker, whose `init` then calls `greet` after 200 ms. */
+    async function crashWorker(greet) {
+      let isRestart = false;
+      const worker = defineWorker(async (ctx) => {
+        await ctx.sleep(200);
+        if (isRestart) await greet(ctx, world);
+      });
+      const children = [named("hub", defineHub()), ...wrap([named("worker", worker)])];
+      const world = await simulate({ seed: 1, root: supervisor({ intensity: 9 }, children) });
+      isRestart = true;
+      await world.faults.crash("worker");
+      return world;
+    }
+
+    /** Makes ten calls per second, and returns how many have succeeded. */
+    async function countServed(world, calls) {
+      const { ask } = world.registry.via("hub").with({ timeout: 60_000 });
+      let served = 0;
+      for (let call = 0; call < calls; call++) {
+        ask.route("worker").then((reply) => served += Number(reply === "done"), () => {});
+        await world.advance(100);
+      }
+      return served;
+    }
+
+    const AWAITS = {
+      "awaits": (answer) => answer,
+      "awaits a handler of": async (answer) => void await answer.then(String).finally(() => {}),
+      "combines": (answer) => Promise.all([answer]),
+    };
+    for (const [how, use] of Object.entries(AWAITS)) {
+      it(`recovers under load if init ${how} an ask to the caller`, async () => {
+        await using world = await crashWorker((ctx) => use(ctx.registry.via("hub").ask.greet()));
+        assert.ok(await countServed(world, 30) >= 25);
+      });
+    }
+
+    it("lets a call wait if init does not await its ask to the caller", async () => {
+      await using world = await crashWorker(async (ctx) => {
+        ctx.registry.via("hub").ask.greet().then(String).catch(() => {}).finally(() => {});
+        await ctx.sleep(1_000);
+      });
+      assert.equal(await countServed(world, 30), 30);
+    });
+
+    const UNSEEN_WAITS = {
+      "a background ask": (ctx) => ctx.registry.via("hub").with({ background: true }).ask.greet(),
+      "a ref from outside": (_ctx, world) => world.registry.via("hub").ask.greet(),
+    };
+    for (const [what, greet] of Object.entries(UNSEEN_WAITS)) {
+      it(`recovers under load after one timeout if init awaits ${what}`, async () => {
+        await using world = await crashWorker(greet);
+        assert.ok(await countServed(world, 100) >= 35);
+      });
+    }
+  });
+}
+
+it("a restart does not wait for a timeout if the crashed actor's cleanup asks its caller", async () => {
+  const worker = actor((ctx) => {
+    ctx.onTerminate(() => ctx.sleep(50).then(() => ctx.registry.via("hub").ask.greet()));
+    return { work: () => "done", fail: () => Promise.reject(new Error("a bug")) };
+  });
+  const root = supervisor({}, [named("hub", defineHub()), named("worker", worker)]);
+  await using world = await simulate({ seed: 1, root });
+  world.registry.via("worker").tell.fail();
+  await world.advance(10);
+  await world.registry.via("hub").ask.route("worker");
+  assert.equal(await world.registry.via("hub").ask.route("worker"), "done");
+  assert.ok(world.now < RESTART_MS);
 });

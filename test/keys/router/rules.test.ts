@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import process from "node:process";
 import { describe, it } from "node:test";
 import { actor, child, keyed, supervisor } from "../../../src/actor.ts";
 import { CrashReports } from "../../../src/actors/runtime/core/events/crash_reports.ts";
@@ -203,22 +202,18 @@ describe("an actor that is not a key", () => {
     });
   }
 
-  it("causes a warning if keyed() hides its name", async (t) => {
-    const warn = t.mock.method(process, "emitWarning", () => {});
+  it("cannot have a name that keyed() would hide, whichever starts first", async () => {
     const start = defineRoom([]);
-    const named = (name: string) => child({ id: name, name, start, args: "" });
-    const children = [
-      named("hall/a"),
-      keyed({ name: "hall", start }),
-      named("hall/b"),
-      named("halls/c"),
-    ];
-    await using _world = await simulate({ seed: 1, root: supervisor({}, children) });
-    assert.deepEqual(warn.mock.calls.map((call) => call.arguments[0].split('"')[1]), [
-      "hall/a",
-      "hall/b",
-    ]);
-    warn.mock.restore();
+    const refusal = { code: "already_registered", message: /"hall\/a" would reach a key .*"hall"/ };
+    const hall = keyed({ name: "hall", start });
+    await using world = await simulate({ seed: 1 });
+    const early = await world.spawn(start, "", { name: "hall/a" });
+    await assert.rejects(world.spawn(supervisor({}, [hall])), /would reach a key/);
+    await world.system.stop(early);
+    await world.spawn(supervisor({}, [hall]));
+    await assert.rejects(world.spawn(start, "", { name: "hall/a" }), refusal);
+    const other = await world.spawn(start, "", { name: "halls/a" });
+    await assert.rejects(world.registry.raise("hall/a", other, 1), refusal);
   });
 
   it("can destructure and spread its context", async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { actor, child, supervisor } from "../../src/actor.ts";
-import { simulate } from "../../src/testing.ts";
-import { knownIssue } from "../support/known_issue.ts";
+import { test } from "node:test";
+import { actor, child, supervisor } from "../../../src/actor.ts";
+import { simulate } from "../../../src/testing.ts";
 
 const named = (name, start) => child({ id: name, name, start });
 
@@ -32,10 +32,8 @@ const UNSEEN_WAITS = [
   },
 ];
 
-for (const { subscribe, whileDown, downMs = 10 } of UNSEEN_WAITS) {
-  knownIssue("A nested restart can stall on a call, or reject it needlessly", {
-    failsWith: /the leaf has restarted/,
-  }, async () => {
+for (const [index, { subscribe, whileDown, downMs = 10 }] of UNSEEN_WAITS.entries()) {
+  test(`a nested restart recovers from an invisible wait after one timeout (${index})`, async () => {
     let isRestart = false;
     const subscriber = actor(async (ctx) => {
       if (isRestart) await subscribe(ctx, world);
@@ -43,12 +41,16 @@ for (const { subscribe, whileDown, downMs = 10 } of UNSEEN_WAITS) {
     });
     const leaf = actor(() => ({ ping() {} }));
     const inner = supervisor({}, [named("subscriber", subscriber), named("leaf", leaf)]);
-    const root = supervisor({}, [named("hub", hub), named("relay", relay), named("inner", inner)]);
+    const root = supervisor({ intensity: 2 }, [
+      named("hub", hub),
+      named("relay", relay),
+      named("inner", inner),
+    ]);
     await using world = await simulate({ seed: 1, root });
     isRestart = true;
     await world.faults.crash("inner", { for: downMs });
     whileDown?.(world);
-    await world.advance(downMs + 3_000);
+    await world.advance(downMs + 7_000);
     assert.ok(await world.registry.whereis("leaf"), "the leaf has restarted");
   });
 }
