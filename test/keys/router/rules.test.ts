@@ -164,7 +164,7 @@ describe("an actor that is not a key", () => {
   }
 
   for (const placement of ["local", "thread"] as const) {
-    it(`detects a cycle through a ${placement} child's init only if it awaits the spawn`, async () => {
+    it(`ends a cycle through a ${placement} child's init at the ask's timeout`, async () => {
       const start = actor((ctx) => ctx.refTo(ctx.parent).ask.ping().then(() => ({})));
       await using world = await simulate({ seed: 1, onCrash: false });
       const parent = await world.spawn(actor((ctx) => {
@@ -173,7 +173,7 @@ describe("an actor that is not a key", () => {
           ctx.spawn(start, undefined, { placement }).then(() => "up", ({ cause }) => cause.code);
         return { ping() {}, spawn, begin: () => void (started = spawn()), outcome: () => started };
       }));
-      assert.equal(await parent.ask.spawn(), "deadlock");
+      assert.equal(await parent.with({ timeout: 60_000 }).ask.spawn(), "timeout");
       await parent.ask.begin();
       await world.advance(1_000);
       assert.equal(await parent.ask.outcome(), "up");
