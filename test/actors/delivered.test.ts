@@ -156,6 +156,6 @@ test("transfer() moves a marked argument, through a direct ref and a ref by name
     OWN,
   );
   const bytes = new Uint8Array(64);
-  assert.equal(await length.ask.of(transfer(bytes.subarray(32))), 32);
+  assert.equal(await length.ask.of(transfer(bytes.subarray(32), [bytes.buffer])), 32);
   assert.equal(bytes.byteLength, 0);
 });

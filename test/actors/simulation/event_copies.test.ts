@@ -32,3 +32,15 @@ for (const placement of ["local", "thread"] as const) {
     assert.deepEqual([received, copies], [[{ probes: [1] }], 1]);
   });
 }
+
+test("ctx.emit() in a simulated thread throws instead of dropping data", async () => {
+  const received: unknown[] = [];
+  await using system = await createSystem({ runtime: "simulation", seed: 1, onCrash: false });
+  system.on("visited", ({ data }) => received.push(data));
+  const crawler = actor((ctx) => ({
+    visit: () => ctx.emit("visited", { id: 7, url: new URL("https://example.invalid/") }),
+  }));
+  const ref = await system.spawn(crawler, undefined, { placement: "thread" });
+  await assert.rejects(ref.ask.visit(), { code: "not_cloneable", message: /data\.url/ });
+  assert.deepEqual(received, []);
+});
