@@ -30,13 +30,13 @@ export function createAbortedResult(
     checks: [{ check: RUN_COMPLETES, verdict: "fail", message: printable(message), culprit }],
     fired: [],
     stats: {
-      samples: {},
       failovers: [],
       spurious: 0,
       epochs: 0,
       messages: {},
       unavailable: 0,
       downloads: { done: 0, failed: 0, bytes: 0 },
+      samples: {},
       ...(system !== undefined &&
         { system: { operations: 0, answered: 0, restarts: 0, digest: 0 } }),
     },
