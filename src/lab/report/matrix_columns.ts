@@ -58,14 +58,20 @@ const DEFAULT_COLUMNS: readonly MatrixColumn[] = [
   },
 ];
 
-export function listColumns({ measure }: Matrix): readonly MatrixColumn[] {
+/** A system's leader is not called a tracker. */
+const SYSTEM_COLUMNS: readonly MatrixColumn[] = DEFAULT_COLUMNS.map((column) => ({
+  ...column,
+  title: column.title.replace("tracker", "leader"),
+}));
+
+export function listColumns({ measure, schedule }: Matrix): readonly MatrixColumn[] {
   return measure?.map(({ stat, unit, metric }) => ({
     title: stat,
     caption: nameStat(stat),
     unit,
     metric,
     cell: ({ measured = {} }) => Object.hasOwn(measured, stat) ? measured[stat]! : { letters: "" },
-  })) ?? DEFAULT_COLUMNS;
+  })) ?? (schedule?.system === undefined ? DEFAULT_COLUMNS : SYSTEM_COLUMNS);
 }
 
 /** Returns the columns for a report, which shows long times in seconds. */

@@ -87,7 +87,7 @@ test("one command grades broken submissions against two scenarios", async () => 
   assert.match(output, /no peers.*\(at throwing\.mjs:2:\d+\)/);
   assert.match(output, /\(at unparsable\.mjs:2:\d+\)/);
   assert.match(output, /no progress for 3 real seconds in get\(\) of n at \d+ ms/);
-  assert.doesNotMatch(output, /tracker|failover/);
+  assert.doesNotMatch(output, /tracker|failover/i);
 });
 
 test("the seeds after a failed start run, and the failure replays", async () => {

@@ -31,12 +31,12 @@ export const show: CliCommand = {
         import("../../../lab/report/matrix.ts"),
       ]);
       const members = await requireMatrixMembers(run);
-      const { schedule: _schedule, ...table } = await compareMembers(members);
+      const { schedule, ...table } = await compareMembers(members);
       const rows = table.rows.map(({ samples: _samples, results: _results, ...row }) => row);
       io.stdout.write(
         json
           ? jsonLine({ ...table, rows })
-          : `${matrixLines(buildMatrixTable(table), out).join("\n")}\n`,
+          : `${matrixLines(buildMatrixTable({ ...table, schedule: schedule! }), out).join("\n")}\n`,
       );
       const isUnfinished = members.some(({ verdict }) => verdict.unfinished);
       return isUnfinished || table.rows.length < table.planned ? EXIT.inconclusive : EXIT.ok;
