@@ -60,7 +60,7 @@ test("the calls of a batch timer do not carry the meta of the request that start
   assert.deepEqual(seen, { ada: undefined, bob: undefined });
 });
 
-for (const isDurable of [false]) {
+for (const isDurable of [false, true]) {
   for (const first of ["interleaving", "ordinary"]) {
     for (const second of ["interleaving", "generator"]) {
       const owner = isDurable ? "a durable key" : "an actor";
