@@ -195,7 +195,7 @@ test("a three-peer cluster that is reused between tests", async (t) => {
     });
     const { refused, files } = await cluster.peer(1).refresh();
     assert.deepEqual(files.map(({ name }) => name), ["good.txt"]);
-    assert.deepEqual(refused.map(({ name }) => name).sort(), ['"..."', '".Troupe"']);
+    assert.deepEqual(refused.map(({ name }) => name).sort(), ['"..."']);
   });
 
   await t.test("errors name the unknown file, peer or holder", async () => {

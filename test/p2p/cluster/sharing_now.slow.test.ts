@@ -273,10 +273,10 @@ test("ignore patterns take effect as soon as they are saved", async () => {
   await using world = await FoldersWorld.start({
     ...Object.fromEntries(names.map((name) => [name, "x"])),
     "web/.troupeignore": "!keep.tmp\n/out/\n",
-  }, { ignore: ["*.tmp", "node_modules/"] });
+  }, { ignore: ["*.tmp", "node_modules/", "!.env"] });
   const shared = async (): Promise<string[]> =>
     (await world.cluster.peer(2).network()).map(({ name }) => name);
-  assert.deepEqual(await shared(), [".env", "a.txt", "out/a", "web/.troupeignore"]);
+  assert.deepEqual(await shared(), [".env", "a.txt", "out/a"]);
   world.save(".troupeignore", ".*\n");
   world.save("web/node_modules/y.js", "y");
   await world.pass(3_000);

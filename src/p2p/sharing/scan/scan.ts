@@ -263,10 +263,12 @@ async function visitEntries(
   for (let start = 0; start < entries.length; start += READ_BATCH_FILES) {
     const slice = entries.slice(start, start + READ_BATCH_FILES);
     const { newFiles, knownFiles, rest, hidden } = groupEntries(walk, prefix, slice, isIgnored);
-    for (const { name, kind } of hidden) {
-      if (await walk.rules!.isIgnoredByDefault(walk.root, prefix + name, kind === "directory")) {
-        walk.hidden.push(prefix + name);
-      }
+    for (const entry of hidden) {
+      const [name, isFolder] = [prefix + entry.name, entry.kind === "directory"];
+      if (!await walk.rules!.isIgnoredByDefault(walk.root, name, isFolder)) continue;
+      // A name such as `...` is invalid. Refusing it keeps a rename to it from deleting copies.
+      if (/^[. ]+$/.test(entry.name)) rest.push(entry);
+      else walk.hidden.push(name);
     }
     if (walk.slicer.isDue(slice.length - rest.length)) await walk.slicer.next();
     walk.signal?.throwIfAborted();
@@ -295,7 +297,7 @@ interface EntryGroups {
   readonly knownFiles: KnownFile[];
   /** The entries that are scanned one by one. */
   readonly rest: DirectoryEntry[];
-  /** The ignored entries whose names start with a dot. They are only counted. */
+  /** The ignored entries whose names start with a dot. */
   readonly hidden: DirectoryEntry[];
 }
 

@@ -48,5 +48,5 @@ test("an I/O error does not reveal the name of an ignored file", async () => {
   const peer = await TestPeer.start({ ".troupeignore": "secret", "secret": "s" });
   peer.disk.fault = (_, path) => path === `${SHARED}/secret` ? "EIO" : undefined;
   assert.deepEqual((await peer.scan("secret")).refused, []);
-  assert.deepEqual([...peer.files.names()], [".troupeignore"]);
+  assert.deepEqual([...peer.files.names()], []);
 });
