@@ -18,7 +18,7 @@ test("two peers on a real disk", { skip }, async (t) => {
 
   await t.test("empty folders and internal symlinks are downloaded, and skipped entries are reported", async () => {
     await test.offer({ "peer-1": { "app/lib/tool.js": "tool", "app/...": "c", "beside": "b" } });
-    for (const folder of ["app/.git/refs/tags", "app/bin"]) {
+    for (const folder of ["app/VCS/refs/tags", "app/bin"]) {
       fs.mkdirSync(own(folder), { recursive: true });
     }
     const links = {
@@ -40,10 +40,10 @@ test("two peers on a real disk", { skip }, async (t) => {
       "app/up",
       "app/whole",
     ]);
-    assert.deepEqual(fs.readdirSync(got("app")).sort(), [".git", "bin", "here", "lib"]);
-    assert.deepEqual(fs.readdirSync(got("app/.git/refs/tags")), []);
+    assert.deepEqual(fs.readdirSync(got("app")).sort(), ["VCS", "bin", "here", "lib"]);
+    assert.deepEqual(fs.readdirSync(got("app/VCS/refs/tags")), []);
     assert.equal(fs.readlinkSync(got("app/bin/tool")), "../lib/tool.js");
-    assert.equal((await peer.downloadFolder("app/.git/refs/tags")).files, 0);
+    assert.equal((await peer.downloadFolder("app/VCS/refs/tags")).files, 0);
     assert.ok(
       !JSON.stringify(failed).includes(test.folder),
       "where links lead is the owner's business",
