@@ -139,11 +139,10 @@ it("a first tell arrives if its lookup takes longer than the registry's timeout"
   await using t = await start();
   const worker = actor((ctx) => ({ run: () => ctx.registry.via("orders").tell.take(1) }));
   const ref = await t.world.system.spawn(worker, undefined, { placement: "thread" });
-  const registry = await t.world.registry.whereis("troupe.registry");
-  t.world.hang(registry);
+  t.world.world.hang("troupe.registry");
   await ref.ask.run();
   await t.world.advance(6_000);
-  t.world.resume(registry);
+  t.world.world.resume("troupe.registry");
   await t.world.advance(6_000);
   assert.deepEqual([t.handled, t.deadLetters], [[1], []]);
 });

@@ -99,7 +99,9 @@ export async function checkLifecycle(
     if (random.below(3) === 0) await done;
   }
   const hurried = pick([true, false]);
-  await system.shutdown({ timeout: hurried ? 5 : 60_000 });
+  // A tell can be queued behind one that ends its actor.
+  await system.shutdown({ timeout: hurried ? 5 : 60_000 })
+    .catch((error) => assert.equal(error.code, "tells_dropped"));
   await Promise.all(pending);
 
   assert.deepEqual(unexpected, [], `seed ${seed}`);

@@ -85,7 +85,8 @@ for (const placement of ["local", { pool: "rooms" }] as const) {
       it(`cleans up and reports the other tells once with the shutdown timeout ${timeout}`, async () => {
         await using app = await open({ placement });
         for (let n = 0; n < 100; n++) app.room("a").tell.work("tell", 300);
-        await app.world.system.shutdown({ timeout });
+        const expected = { code: "tells_dropped", count: timeout ? 96 : 83 };
+        await assert.rejects(app.world.system.shutdown({ timeout }), expected);
         assert.equal(app.log.pop(), "stop a");
         assert.deepEqual([app.log.length, app.deadLetters.length], timeout ? [4, 96] : [17, 83]);
         assert.equal(app.reports.length, 1);
