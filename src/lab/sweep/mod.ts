@@ -4,5 +4,5 @@
  * @module
  */
 export { canUseWorkers, countRuns, planSweep, selectShard, type Setting } from "./plan.ts";
-export type { ChangeUse, SettingOutcome, SweepListener } from "./options.ts";
+export type { SettingOutcome, SweepListener } from "./options.ts";
 export { runSweep } from "./run_sweep.ts";

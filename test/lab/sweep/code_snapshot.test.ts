@@ -57,7 +57,7 @@ test("a sweep notices an edit of an actor module, however the system locates it"
     const before = await new CodeSnapshots().take(join(dir.path, "system.js"));
     await dir.write("worker.js", "edited");
     const after = await new CodeSnapshots().take(join(dir.path, "system.js"));
-    assert.deepEqual(namesOf(before.list("named")), ["worker.js"], location);
+    assert.deepEqual(namesOf(before.files), ["system.js", "worker.js"], location);
     assert.notEqual(after.hash, before.hash, location);
   }
 });
@@ -98,27 +98,22 @@ test("a snapshot enters an installed package only from a module of that package"
   }
 });
 
-test("only an import declaration with one target is certain to load with its module", async () => {
-  const certain = ['import "./a.js";', 'const quote = /["`]/; export { a } from "./a"; // `'];
-  const uncertain = [
-    'import type { A } from "./a.js";',
-    '// import "./a.js";',
-    'const page = `<script>\nimport data from "./a.js";</script>`;',
-    'import "./b.js";',
-  ];
-  for (const text of [...certain, ...uncertain]) {
-    const code = await snapshotOf(text);
-    const main = code.files.slice(0, 1);
-    assert.equal(code.withImports(main, "certain").length > 1, certain.includes(text), text);
-    assert.ok(code.withImports(main, "possible").length > 1, text);
+test("a snapshot tells apart binary modules that differ only in invalid UTF-8", async () => {
+  await using dir = await tempDir();
+  await dir.write("main.js", 'import "./a.wasm";');
+  const hashes = new Set<string>();
+  for (const byte of [0x80, 0x81]) {
+    await dir.write("a.wasm", new Uint8Array([0, byte]));
+    hashes.add((await new CodeSnapshots().take(join(dir.path, "main.js"))).hash);
   }
+  assert.equal(hashes.size, 2);
 });
 
 test("a snapshot reports an import whose target it cannot determine", async () => {
   const unknownByText = {
     "import(name)": "a computed path",
     'require("./" + name)': "a computed path",
-    "import(`./${name}.mjs`)": '"./${name}.mjs"',
+    "import(`./${name}.mjs`)": '"./${}.mjs"',
     "const load = createRequire(import.meta.url)": "files through an indirect require()",
     'import "./view.js"': '"./view.js"',
     "import(`./${params.name}.js`)": undefined,

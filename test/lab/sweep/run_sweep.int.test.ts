@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, writeFileSync } from "node:fs";
 import { readFile, realpath } from "node:fs/promises";
 import { extname, join } from "node:path";
 import process from "node:process";
@@ -9,7 +9,6 @@ import { test } from "node:test";
 import { parseAxes } from "../../../src/cli/lab/matrix.ts";
 import { findRun, listRuns } from "../../../src/lab/run_folder/mod.ts";
 import { planSweep, runSweep } from "../../../src/lab/sweep/mod.ts";
-import { SourceFile } from "../../../src/lab/sweep/source_file.ts";
 import { run } from "../../cli/fake_io.ts";
 import { createSandbox, typeLine } from "../../docs/shell.ts";
 import { ON_DENO, PROGRAM } from "../../docs/troupe.ts";
@@ -101,13 +100,11 @@ test("loading an edited actor module stops the sweep, which resumes once it is u
   await using dir = await createProject();
   const sweep = `${SWEEP} --jobs 1 --no-trace`;
   const stopped = await troupe(dir, sweep, (runs) => {
-    if (runs === 4) writeFileSync(join(dir.path, "imported.mjs"), "edited");
     return runs === 5 && editAndLoadPart(dir);
   });
   assert.deepEqual([stopped.code, stopped.runs], [3, 5]);
   assert.match(stopped.stderr, /part\.mjs changed during the run\. Stopping/);
   await dir.write("part.mjs", FILES["part.mjs"]);
-  await dir.write("imported.mjs", FILES["imported.mjs"]);
   const resumed = await troupe(dir, `${sweep} --reuse`);
   assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [3, 1, undefined]);
 });
@@ -126,66 +123,20 @@ test("a live sweep stops when its new threads load an edited policy", async () =
   assert.deepEqual(await (await findRun(dir.path, "latest")).results(), []);
 });
 
-test("a changed script that troupe has not loaded prevents reuse, but stops nothing", async () => {
-  const uses = [
-    'export const output = "part.mjs";',
-    `export const page = '<script>import("./part.mjs")</script>';`,
-    "export const load = (name) => import(name);",
-  ];
-  for (const use of uses) {
-    await using dir = await createProject({ "imported.mjs": `export default 0; ${use}` });
-    const sweep = "run s.yaml --runs 3 --jobs 1 --no-trace";
-    const ran = await troupe(dir, sweep, (runs) => {
-      writeFileSync(join(dir.path, "part.mjs"), `var lastRun = ${runs};`);
+test("an edit of any file that the code can load stops the sweep", async () => {
+  for (const edited of ["system.mjs", "imported.mjs", "part.mjs", "lazy.mjs", "rule.mjs"]) {
+    await using dir = await createProject({
+      "imported.mjs": 'export default 0; export const load = () => import("./lazy.mjs");',
+      "lazy.mjs": 'import "./rule.mjs";',
+      "rule.mjs": "",
     });
-    assert.deepEqual([ran.code, ran.runs], [0, 3], use);
-    assert.match(ran.stderr, /part\.mjs changed during the run\. If the runs read this file/);
-    await dir.write("part.mjs", FILES["part.mjs"]);
-    assert.match((await troupe(dir, `${sweep} --reuse`)).stdout, /^Reused 0 of 3/m, use);
+    const ran = await troupe(dir, "run s.yaml --runs 3 --jobs 1 --no-trace", (runs) => {
+      if (runs === 2) appendFileSync(join(dir.path, edited), "// edited");
+    });
+    assert.deepEqual([ran.code, ran.runs], [3, 2], edited);
+    assert.ok(ran.stderr.includes(`${edited} changed during the run. Stopping`), ran.stderr);
+    assert.equal((await (await findRun(dir.path, "latest")).results()).length, 1);
   }
-});
-
-test("a sweep finishes after an edit of the target of an import(), but is inconclusive", async () => {
-  await using dir = await createProject({
-    "imported.mjs": 'export default 0; export const load = () => import("./lazy.mjs");',
-    "lazy.mjs": 'import "./rule.mjs";',
-    "rule.mjs": "",
-  });
-  const sweep = "run s.yaml --runs 3 --jobs 1 --no-trace";
-  const ran = await troupe(dir, sweep, () => writeFileSync(join(dir.path, "rule.mjs"), "// edit"));
-  assert.deepEqual([ran.code, ran.runs], [3, 3]);
-  assert.match(ran.stderr, /rule\.mjs changed during the run\. .* the sweep is inconclusive/);
-  await dir.write("rule.mjs", "");
-  assert.match((await troupe(dir, `${sweep} --reuse`)).stdout, /^Reused 0 of 3/m);
-});
-
-test("a run that loads no module checks no imported file", async (t) => {
-  await using dir = await createProject();
-  // Excludes the periodic check.
-  t.mock.method(performance, "now", () => 0);
-  const { mock } = t.mock.method(SourceFile.prototype, "hasChanged");
-  const counts: number[] = [];
-  await troupe(dir, "run s.yaml --runs 4 --jobs 1", () => counts.push(mock.callCount()));
-  // The worker loads the system in its first run.
-  assert.deepEqual(counts.slice(1), Array(4).fill(counts[1]));
-  assert.ok(mock.callCount() > counts[1]!);
-});
-
-test("a simulation outlasts an edit of its system and of a static import", async () => {
-  await using dir = await createProject();
-  await using unedited = await createProject();
-  const sweep = `${SWEEP} --jobs 1 --no-trace`;
-  const ran = await troupe(dir, sweep, (runs) => {
-    if (runs === 1) return;
-    for (const name of ["system.mjs", "imported.mjs"]) {
-      writeFileSync(join(dir.path, name), "edited");
-    }
-  });
-  assert.match(ran.stderr, /system\.mjs changed during the run\. The results are those of the/);
-  assert.deepEqual(
-    await describeSweep(dir, ran),
-    await describeSweep(unedited, await troupe(unedited, sweep)),
-  );
 });
 
 test("a sweep that stops for an edit during its last trace exits with code 3", async () => {
@@ -199,7 +150,7 @@ test("a sweep that stops for an edit during its last trace exits with code 3", a
   assert.equal(code, 3);
 });
 
-test("a scenario program can exceed 8 MiB, and outlasts an edit of itself", async () => {
+test("a scenario program can exceed 8 MiB", async () => {
   const lab = new URL(`../../../src/lab${extname(import.meta.url)}`, import.meta.url);
   await using dir = await createProject({
     "p.mjs": `import { scenario } from "${lab}";
@@ -207,9 +158,7 @@ test("a scenario program can exceed 8 MiB, and outlasts an edit of itself", asyn
       export default scenario("p", (c) => (callHook(), c.start({ peers: 1 })));
       // ${"x".repeat(8 * 2 ** 20)}`,
   });
-  const ran = await troupe(dir, "run p.mjs --runs 2 --no-trace", () => {
-    writeFileSync(join(dir.path, "p.mjs"), "edited");
-  });
+  const ran = await troupe(dir, "run p.mjs --runs 2 --no-trace");
   assert.deepEqual([ran.code, ran.runs], [0, 2], ran.stderr);
 });
 

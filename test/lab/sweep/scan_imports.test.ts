@@ -8,7 +8,6 @@ import {
 
 const NOTHING: ScannedImports = {
   staticImports: [],
-  inertImports: [],
   dynamicImports: [],
   namedScripts: [],
   hasComputedImport: false,
@@ -34,15 +33,14 @@ test("scanImports() finds an import declaration, whatever surrounds it", () => {
   ], { staticImports: ["./a"] });
 });
 
-test("scanImports() lists relative imports of types, comments and strings as inert", () => {
+test("scanImports() ignores the imports of types, and those in comments and strings", () => {
   assertScans([
     'import type { A } from "./a"',
     'export type * as A from "./a"',
     '// import "./a"; import "b"',
     '/*\nrequire("./a") */',
     "f('import \"./a\"')",
-    'f(`\n${import("./a")}`)',
-  ], { inertImports: ["./a"] });
+  ], {});
 });
 
 test("scanImports() finds the literal argument of import() and require()", () => {
@@ -51,12 +49,15 @@ test("scanImports() finds the literal argument of import() and require()", () =>
     'import(\n  `./a`,\n  { with: { type: "json" } })',
     'import(new URL("./a", import.meta.url))',
     'import(import.meta.resolve("./a"))',
+    'import(new URL("a", import.meta.url).href)',
+    'f(`\n${import("./a")}`)',
+    'function f() { return /"/; } import("./a"); // "',
     "require ('./a')",
     'createRequire(import.meta.url)("./a")',
     'module.createRequire(__filename)("./a")',
     'const require = module.createRequire(import.meta.filename); require("./a")',
   ], { dynamicImports: ["./a"] });
-  assertScans(["import(`./${name}`)"], { dynamicImports: ["./${name}"] });
+  assertScans(["import(`./${name}`)"], { dynamicImports: ["./${}"] });
 });
 
 test("scanImports() finds a script that a string names", () => {
@@ -68,6 +69,8 @@ test("scanImports() finds a script that a string names", () => {
 test("scanImports() reports a computed argument", () => {
   assertScans([
     "import(name)",
+    "f(`${import(name)}`)",
+    'import(new URL("./a", base))',
     'require("./" + name)',
     "createRequire(import.meta.url)(name)",
     "module.createRequire(import.meta.url)(name)",

@@ -2,14 +2,11 @@
 
 import { sharedAcrossCopies } from "../../util/package_copies.ts";
 import { type ActorDefinition, isDefinition, type ModuleSource, type Protocol } from "../../mod.ts";
-import { countLoad } from "./load_counts.ts";
+import { noteLoad } from "./unlisted_loads.ts";
 import { checkSyntax, RUNTIME } from "./platform.ts";
 import { isError, isErrorOf } from "../../util/is_error.ts";
 
 export type ModuleExports = Readonly<Record<string, unknown>>;
-
-/** The URLs of the modules that this thread has in its cache. */
-const imported = new Set<string>();
 
 let prepareImport: ((url: string) => Promise<void>) | undefined;
 
@@ -27,10 +24,8 @@ export async function importModule(url: string): Promise<ModuleExports> {
 /** Like {@linkcode importModule}, but skips the preparation, which needs imports of its own. */
 export async function importUnprepared(url: string): Promise<ModuleExports> {
   try {
-    if (imported.has(url)) return await import(url);
-    const module = await countLoad<ModuleExports>(url, async () => await import(url));
-    imported.add(url);
-    return module;
+    noteLoad(url);
+    return await import(url);
   } catch (error) {
     throw await explainLoadError(url, error);
   }
