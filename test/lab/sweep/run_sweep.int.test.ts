@@ -97,7 +97,7 @@ test("an edit of the scenario during a sweep changes neither its runs nor its co
 });
 
 test("loading an edited actor module stops the sweep, which resumes once it is undone", async () => {
-  await using dir = await createProject();
+  await using dir = await createProject(WITHOUT_THRESHOLD);
   const sweep = `${SWEEP} --jobs 1 --no-trace`;
   const stopped = await troupe(dir, sweep, (runs) => {
     return runs === 5 && editAndLoadPart(dir);
@@ -126,6 +126,7 @@ test("a live sweep stops when its new threads load an edited policy", async () =
 test("an edit of any file that the code can load stops the sweep", async () => {
   for (const edited of ["system.mjs", "imported.mjs", "part.mjs", "lazy.mjs", "rule.mjs"]) {
     await using dir = await createProject({
+      ...WITHOUT_THRESHOLD,
       "imported.mjs": 'export default 0; export const load = () => import("./lazy.mjs");',
       "lazy.mjs": 'import "./rule.mjs";',
       "rule.mjs": "",
