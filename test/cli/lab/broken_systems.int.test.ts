@@ -32,6 +32,8 @@ const SUBMISSIONS = {
   livelock:
     "return { get: () => (ctx.self.tell.retry(), 42), retry: () => ctx.self.tell.retry() };",
   hungry: "return { get() { for (const all = [];;) all.push(Array(10_000).fill(0.5)); } };",
+  slow:
+    "return { get: () => (Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500), 42) };",
   stuck: `return { get() {
     if (seed !== "3") return 42;
     process.getBuiltinModule("node:fs").writeFileSync("stuck", "");
@@ -100,14 +102,27 @@ test("the seeds after a failed start run, and the failure replays", async () => 
   assert.match(output, /run-completes: .*no peers.*\nidentical/);
 });
 
-test("a livelock and an exhausted heap fail only their own runs", async () => {
+test("a livelock fails only its own run", async () => {
+  await using dir = await createProject();
+  const line = "run calm.yaml --no-trace --jobs 1 --matrix params.file=livelock,correct";
+  const { output } = await start(dir, line).ended;
+  assert.match(output, /Livelock.*The last call was retry\(\) of n\./);
+  assert.match(output, /^ok .*file=correct/m);
+});
+
+test("an exhausted heap fails only its own run", async () => {
   await using dir = await createProject();
   const limit = "--max-old-space-size=300";
-  const line = "run calm.yaml --no-trace --jobs 1 --matrix params.file=livelock,hungry,correct";
+  const line = "run calm.yaml --jobs 1 --matrix params.file=hungry,correct";
   const { output } = await start(dir, line, { NODE_OPTIONS: limit, DENO_V8_FLAGS: limit }).ended;
-  assert.match(output, /Livelock.*The last call was retry\(\) of n\./);
   assert.match(output, /exhausted the heap in get\(\) of n at/);
   assert.match(output, /^ok .*file=correct/m);
+});
+
+test("a computation that is shorter than the stall timeout passes", async () => {
+  await using dir = await createProject();
+  const { code, output } = await start(dir, "run calm.yaml --set params.file=slow").ended;
+  assert.equal(code, 0, output);
 });
 
 test(
@@ -118,7 +133,8 @@ test(
       await using dir = await createProject();
       const { child, ended } = start(dir, `${command} calm.yaml --set params.file=stuck --seed 3`);
       await eventually("the loop", () => existsSync(join(dir.path, "stuck")));
-      child.kill("SIGTERM");
+      // After `child.kill()`, Deno reports the signal instead of the exit code.
+      process.kill(child.pid!, "SIGTERM");
       assert.equal((await ended).code, 143, command);
     }
   },

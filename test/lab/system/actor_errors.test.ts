@@ -85,7 +85,7 @@ test("a sample that a forbidden error prevented is not called an unknown statist
 });
 
 test("an error in an actor's first start fails the run, and names its place", async () => {
-  const { verdict, checks: [{ check, message }] } = await runChain({ mistake: "init" });
+  const { verdict, checks: [{ check, message }] } = (await runChain({ mistake: "init" })).result;
   assert.deepEqual([verdict, check], ["fail", "run-completes"]);
   assert.match(message, /missing is not a function.*\(at \S+\.[jt]s:\d+:\d+\)$/);
 });
