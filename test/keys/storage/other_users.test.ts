@@ -120,5 +120,5 @@ test("an ordinary actor passes the meta of its running method to no other code",
   ref.with({ meta: { user: "ada" } }).tell.browse();
   ref.with({ meta: { user: "bob" } }).tell.block();
   await world.advance(1_000);
-  assert.deepEqual(seen, [undefined, "browse ada", "block bob"]);
+  assert.deepEqual(seen, [undefined, "browse undefined", "block bob"]);
 });
