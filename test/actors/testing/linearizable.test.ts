@@ -224,3 +224,29 @@ function messageOf(act: () => void): string {
   }
   return "nothing was thrown";
 }
+
+/** Five clients use a correct register. Every twentieth reply is lost, half of them with the call. */
+function createLossyHistory(count: number): Operation[] {
+  const draws = fc.sample(fc.nat(999), { seed: 1, numRuns: 3 * count });
+  let value = 0;
+  return Array.from({ length: count }, (_, i) => {
+    const [kind = 0, before = 0, after = 0] = draws.slice(3 * i, 3 * i + 3);
+    const [client, begin] = [`c${i % 5}`, i - before / 400];
+    const end = i % 20 === 7 ? Infinity : i + after / 400;
+    if (kind % 2 === 0) return op(client, "read", [], begin, end, value);
+    if (i % 40 !== 7) value = i;
+    return op(client, "write", [i], begin, end);
+  });
+}
+
+costly.test("assertLinearizable() decides a long history with lost replies by default", () => {
+  assert.equal(isLinearizable(createLossyHistory(2_000), register(0)), true);
+});
+
+costly.test("assertLinearizable() rejects a model that mutates its state", () => {
+  const push = (state: number[]) => ({ state, answer: state.push(0) });
+  const model = { initial: [], operations: { push } };
+  assert.throws(() => assertLinearizable([op("Ada", "push", [], 0, 1, 1)], model), {
+    message: /"push" operation mutates its state/,
+  });
+});
