@@ -3,7 +3,7 @@ teaches: A peer whose election timeout expires requests votes. A majority makes 
 cluster: { peers: 5, latency: 2ms..6ms }
 notes:
   - when: { event: peer.up, nth: 3, after: 15ms }
-    say: "Five peers start.\n\nThey need a leader, called the tracker. A ring shows the time left until a peer’s election timeout."
+    say: "Five peers start, one by one.\n\nThey need a leader, called the tracker. A ring shows the time left until a peer’s election timeout."
   - when: { event: prevote, after: 1.5ms }
     say: "peer-2 times out first.\n\nIt sends a pre-vote request, which asks whether the other peers would vote for it."
   - when: { event: candidate, after: 2ms }

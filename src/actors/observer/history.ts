@@ -36,6 +36,8 @@ export class ObservedHistory {
   /** The whole system, including actors that have exited. Its time shares are those of the main thread. */
   readonly total: Series = emptySeries();
   readonly #series = new Map<string, { readonly series: Series; readonly seenAt: number }>();
+  /** The rows of the latest snapshot, with the estimated work of unresponsive actors. */
+  #previous = new Map<string, ActorRow>();
   #actors: readonly TrackedActor[] = [];
   #threads: Snapshot["threads"] = [];
 
@@ -60,14 +62,16 @@ export class ObservedHistory {
         values.splice(0, values.length - this.times.length);
       }
     };
-    const previous = new Map(this.#actors.map(({ row }) => [row.id ?? row.key, row]));
+    const previous = this.#previous;
+    this.#previous = estimateBlockedWork(actors, previous, elapsedMs);
     const tracked: TrackedActor[] = [];
     // In `actors`, children come after their parent. Iterating in reverse therefore sums all
     // children before it reaches their parent. The array holds the running total for each tree
     // depth.
     const sumsByDepth: Sums[] = [];
     for (const row of actors.toReversed()) {
-      const own = sampleRow(row, previous.get(row.id ?? row.key));
+      const id = row.id ?? row.key;
+      const own = sampleRow(this.#previous.get(id)!, previous.get(id));
       const { handled, queued } = row.isMember ? NO_SUMS : own;
       const subtree = addSums({ handled, queued, rows: 1 }, sumsByDepth[row.depth + 1]);
       sumsByDepth.length = row.depth + 1;
@@ -123,6 +127,38 @@ function workSince(now: Work, before: Work = NO_SAMPLE): Work {
     busyMs: Math.max(0, now.busyMs - before.busyMs),
     blockingMs: Math.max(0, now.blockingMs - before.blockingMs),
   };
+}
+
+/**
+ * Returns the rows by ID. A blocked thread cannot report its counters, but its heartbeat names the
+ * running method. The elapsed time is therefore added to that actor, and to its group.
+ */
+function estimateBlockedWork(
+  rows: readonly ActorRow[],
+  previous: ReadonlyMap<string, ActorRow>,
+  elapsedMs: number,
+): Map<string, ActorRow> {
+  const estimated = new Map<string, ActorRow>();
+  let membersMs = 0;
+  for (const row of rows.toReversed()) {
+    const id = row.id ?? row.key;
+    const before = previous.get(id);
+    if (row.state !== "unresponsive" || before === undefined) {
+      estimated.set(id, row);
+    } else {
+      // If the actor was already running a method, it has run several methods back to back.
+      const runningMs = row.current && (before.current ? elapsedMs : row.current.sinceMs);
+      const ms = row.kind === "group" ? membersMs : Math.min(runningMs ?? 0, elapsedMs);
+      if (row.isMember) membersMs += ms;
+      estimated.set(id, {
+        ...row,
+        busyMs: Math.max(row.busyMs, before.busyMs + ms),
+        blockingMs: Math.max(row.blockingMs, before.blockingMs + ms),
+      });
+    }
+    if (row.kind === "group") membersMs = 0;
+  }
+  return estimated;
 }
 
 function sampleRow(row: ActorRow, before: ActorRow | undefined): Sample {

@@ -138,8 +138,9 @@ export class IncidentLog {
   ): void {
     const subject = truncate(label, MAX_SUBJECT_LENGTH);
     const locations = listLocations(stack ?? "");
+    // A restart is folded only with the restarts after the same crash, so that it stays beside it.
     const error = kind === "restart"
-      ? ""
+      ? this.#findLatestFailure(subject)?.number
       : detail.replace(/[\w-]+/g, (word) => /\d/.test(word) ? "0" : word);
     const key = JSON.stringify([kind, subject, error, locations[0]]);
     const { number = ++this.#last, count = 0, firstTime = time } =
@@ -158,6 +159,14 @@ export class IncidentLog {
     this.#incidents.delete(key);
     this.#incidents.set(key, { incident, origin: `${kind} ${locations[0]}` });
     if (this.#incidents.size > MAX_INCIDENTS) this.#dropMostCommon();
+  }
+
+  /** A supervisor may know its child by another label, in which case the latest failure counts. */
+  #findLatestFailure(subject: string): Incident | undefined {
+    const failures = this.incidents.filter(({ kind }) =>
+      kind === "crash" || kind === "start_failed"
+    );
+    return failures.findLast((failure) => failure.subject === subject) ?? failures.at(-1);
   }
 
   /**

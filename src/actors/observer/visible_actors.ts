@@ -1,5 +1,6 @@
 // Selects and orders the actors that the observer's table lists.
 
+import { MAX_LISTED_MEMBERS } from "../runtime/core/listed_members.ts";
 import { countLosses } from "../runtime/core/usage.ts";
 import { matchesSearch, splitSearch } from "../util/search_words.ts";
 import { recentMean, type TrackedActor } from "./history.ts";
@@ -50,7 +51,32 @@ export function listVisible(actors: readonly TrackedActor[], view: TableView): V
       .filter((actor) => !actor.row.isMember || words.length > 0 || rank(actor) > 0)
       .sort((a, b) => rank(b) - rank(a));
   }
-  return listed.map((actor) => ({ actor, indent: 0, isExpanded: undefined }));
+  const wanted = words.join(" ");
+  const exactness = ({ row: { label, id } }: TrackedActor): number =>
+    Number(id === wanted || `/${label.toLowerCase()}`.endsWith(`/${wanted}`));
+  return listed.sort((a, b) => exactness(b) - exactness(a))
+    .map((actor) => ({ actor, indent: 0, isExpanded: undefined }));
+}
+
+/** Returns a sentence that says that groups may have more matches than `visible` lists, if so. */
+export function describeUnlistedMatches(
+  actors: readonly TrackedActor[],
+  visible: readonly VisibleActor[],
+  { search }: TableView,
+): string | undefined {
+  if (splitSearch(search).length === 0) return undefined;
+  const matches = new Set(visible.map(({ actor }) => actor));
+  const groups = actors.filter(({ row: { group }, descendants }, index) => {
+    if (group === undefined) return false;
+    const members = actors.slice(index + 1, index + 1 + descendants).filter(({ row }) =>
+      row.isMember
+    );
+    return members.length < group.running &&
+      members.filter((member) => matches.has(member)).length >= MAX_LISTED_MEMBERS;
+  });
+  if (groups.length === 0) return undefined;
+  const labels = groups.map(({ row }) => row.label).join(", ");
+  return `Only the first matches in ${labels} are listed. Type more of the name to find others.`;
 }
 
 /** Omits the descendants of collapsed actors. A collapsed group still shows its notable members. */

@@ -68,8 +68,11 @@ export interface ClusterBackend {
   readonly peer: ActorDefinition<never, Protocol>;
   /** Whether shared folders are watched by default. */
   readonly watches: boolean;
-  /** Whether `peer.held` is emitted. In a simulation, it would change the traces of saved seeds. */
-  readonly reportsHolds: boolean;
+  /**
+   * Whether `peer.held` and `peer.campaign` are emitted. In a simulation, they would change the
+   * traces of saved seeds.
+   */
+  readonly reportsRequests: boolean;
   /** Locks the cluster's folders against other clusters. */
   lockFolders(): void;
   open(opening: SystemOpenOptions): Promise<ActorSystem>;

@@ -23,7 +23,7 @@ const IDLE_GRACE_MS = 10_000;
 export class ClusterSimulationBackend implements ClusterBackend {
   readonly root: string = ROOT;
   readonly watches: boolean = false;
-  readonly reportsHolds: boolean = false;
+  readonly reportsRequests: boolean = false;
   readonly peer: ActorDefinition<never, Protocol>;
   readonly world: SimulatedWorld;
   readonly effects: SimulatedFaults;

@@ -4,6 +4,6 @@
  * @module
  */
 export { type LiveCluster, openLivePage } from "./live_page.ts";
-export type { ClusterUpdate, LiveEvent } from "./protocol.ts";
+export type { ClusterUpdate, LiveEvent, LiveStatus } from "./protocol.ts";
 export type { PageServer } from "./server.ts";
 export { openObserverPage } from "./observer_page.ts";

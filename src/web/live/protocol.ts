@@ -1,6 +1,8 @@
 // The data that the server sends to the web UI of a running cluster.
 
-import type { PeerView } from "../../p2p/cluster/api.ts";
+import type { WireEvent } from "../../actors/control/event_wire.ts";
+import type { ActiveFault, PeerView } from "../../p2p/cluster/api.ts";
+import type { TransferStatus } from "../../p2p/peer/reports.ts";
 
 /**
  * The sample file that is big enough to show a download's progress. The name sorts after the other
@@ -8,17 +10,16 @@ import type { PeerView } from "../../p2p/cluster/api.ts";
  */
 export const BIG_SAMPLE_NAME = "very_big.txt";
 
-/** An event of a running cluster, as the web UI receives it. docs/reference/events.md lists the kinds. */
-export interface LiveEvent {
-  readonly kind: string;
-  /** Milliseconds since the cluster started. */
-  readonly at: number;
-  /** The wall-clock time in ISO 8601 format. Every event from a live cluster has this field. */
-  readonly time?: string;
-  /** The ID of the thread that emitted the event. */
-  readonly node: string;
-  readonly name?: string | undefined;
-  readonly data: Readonly<Record<string, unknown>>;
+/** An event of a running cluster. An event that the page derives has no wall-clock `time`. */
+export type LiveEvent = Omit<WireEvent, "time"> & { readonly time?: string };
+
+/** The present state of a cluster, as `troupe status` reports it. */
+export interface LiveStatus {
+  readonly peers: readonly PeerView[];
+  readonly faults: readonly ActiveFault[];
+  /** The number of voters. Undefined if no peer responds. */
+  readonly voters: number | undefined;
+  readonly transfers: readonly (TransferStatus & { readonly peer: string })[];
 }
 
 /** The reply to a page's poll, which contains the events since the previous poll. */
@@ -29,10 +30,9 @@ export interface ClusterUpdate {
   /** The sequence number of the latest event. The page sends it as `after` in the next poll. */
   readonly last: number;
   /**
-   * A new starting point, after which the page must discard its previous state. It holds the state
-   * of the peers before the first of `events`, and the number of events that the page missed.
-   * Present in the first reply, and if the server no longer has the events that the page needs.
+   * The state of the peers before the first of `events`, with which the page begins again. Present
+   * in the first reply, and if the server no longer has the events that the page needs.
    */
-  readonly begin?: { readonly peers: readonly PeerView[]; readonly missed: number };
+  readonly begin?: { readonly peers: readonly PeerView[] };
   readonly events: readonly LiveEvent[];
 }

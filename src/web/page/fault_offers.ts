@@ -79,7 +79,7 @@ export function createTimedFault(
 /** The button that ends all active faults. */
 export const HEAL: FaultOffer = {
   name: "heal",
-  about: "end all faults, and restart peers that a crash holds down",
+  about: "end the ongoing faults, and restart peers that a crash holds down",
   key: "h",
   createFault: () => ({ verb: "undo" }),
 };

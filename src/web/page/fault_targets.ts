@@ -1,33 +1,36 @@
 // Names the peers that a fault button of the web UI would affect.
 
 import { highestIn } from "../../p2p/cluster/events/view.ts";
+import { listPeers } from "../../p2p/cluster/voters/voter_outlook.ts";
+import type { LiveStatus } from "../live/protocol.ts";
+import { isPausedAt } from "./history/frame.ts";
 import type { RunHistory } from "./history/history.ts";
 
-/** The targets that do not depend on the state of the cluster, or that are chosen at random. */
-const FIXED_NAMES: Readonly<Record<string, string>> = {
-  all: "all peers",
-  follower: "any follower",
-};
-
-/**
- * Returns the peers that the keyword `who`, such as `tracker`, selects at time `t`, as text. Returns
- * undefined if the keyword selects no peer.
- */
-export function nameTarget(who: string, history: RunHistory, t: number): string | undefined {
-  const peers = history.peers.map((id, peer) => {
-    const { role = "down", epoch = 0 } = history.at(peer, t) ?? {};
-    return { id, role, epoch };
-  });
-  if (who === "tracker") return highestIn("tracker", peers)?.id;
-  if (who !== "crashed") return FIXED_NAMES[who] ?? who;
-  return listPeers(peers.filter(({ role }) => role === "down").map(({ id }) => id));
+/** A peer that a fault can target. */
+export interface TargetPeer {
+  readonly id: string;
+  readonly role: string;
+  readonly epoch: number;
+  readonly isPaused: boolean;
 }
 
-/** The number of peers above which a list shows only their count. */
-const MAX_LISTED_PEERS = 3;
+export function listTargetsAt(history: RunHistory, t: number): TargetPeer[] {
+  return history.peers.map((id, peer) => {
+    const { role = "down", epoch = 0 } = history.at(peer, t) ?? {};
+    return { id, role, epoch, isPaused: isPausedAt(history, peer, t) };
+  });
+}
 
-/** Returns the IDs or their count as text, or undefined if there are no IDs. */
-export function listPeers(ids: readonly string[]): string | undefined {
-  if (ids.length === 0) return undefined;
-  return ids.length > MAX_LISTED_PEERS ? `${ids.length} peers` : ids.join(", ");
+export function listPresentTargets({ peers, faults }: LiveStatus): TargetPeer[] {
+  const paused = faults.flatMap(({ verb, peers }) => verb === "pause" ? peers : []);
+  return peers.map(({ id, role, epoch }) => ({ id, role, epoch, isPaused: paused.includes(id) }));
+}
+
+/** Returns the peers that a keyword, such as `tracker`, selects as text, which is empty for none. */
+export function nameTarget(who: string, peers: readonly TargetPeer[]): string {
+  if (who === "tracker") return highestIn("tracker", peers)?.id ?? "";
+  if (who === "crashed") {
+    return listPeers(peers.flatMap((one) => one.role === "down" ? one.id : []));
+  }
+  return { all: "all peers", follower: "any follower" }[who] ?? who;
 }

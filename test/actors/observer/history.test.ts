@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { HISTORY_MS, ObservedHistory } from "../../../src/actors/observer/history.ts";
-import { listVisible, type TableView } from "../../../src/actors/observer/visible_actors.ts";
+import {
+  describeUnlistedMatches,
+  listVisible,
+  type TableView,
+} from "../../../src/actors/observer/visible_actors.ts";
 import { row, thread } from "./rows.ts";
 
 test("History computes rates, and sums the descendants of a supervisor", () => {
@@ -108,4 +112,50 @@ test("listVisible() collapses a supervisor of 10,000 actors, and still finds and
   assert.deepEqual(list({ expanded: new Map([["top", false]]) }), ["top"]);
   assert.deepEqual(list({ search: "USER 9876" }), ["user-9876"]);
   assert.equal(list({ order: "mailbox" })[0], "user-777");
+});
+
+test("History counts an actor that blocks its thread as busy, and counts that time once", () => {
+  const history = new ObservedHistory();
+  const group = { running: 1, exited: 0, spawnedBy: undefined };
+  const add = (at: number, busyMs: number, sinceMs?: number): void => {
+    const usage = { busyMs, blockingMs: busyMs };
+    const state = sinceMs === undefined ? "idle" : "unresponsive";
+    const current = sinceMs === undefined ? undefined : { method: "crunch", sinceMs };
+    history.add({
+      at,
+      threads: [],
+      actors: [
+        row("bystander", { state }),
+        row("all", { kind: "group", group, state, ...usage }),
+        row("one", { depth: 1, isMember: true, state, current, ...usage }),
+      ],
+    });
+  };
+  add(0, 0);
+  add(2_000, 0, 1_000);
+  add(4_000, 0, 3_000);
+  add(6_000, 0, 1_000);
+  add(8_000, 5_500);
+  const busy = [0.5, 1, 1, 0.25];
+  assert.deepEqual(history.actors.map(({ series }) => series.busy), [[0, 0, 0, 0], busy, busy]);
+});
+
+test("a search lists an exact match first, and says that a group has further matches", () => {
+  const history = new ObservedHistory();
+  const group = { running: 200, exited: 0, spawnedBy: undefined };
+  const members = Array.from({ length: 22 }, (_, n) => `cart/${n === 21 ? 1 : 100 + n}`)
+    .map((label) => row(label, { depth: 1, isMember: true }));
+  history.add({
+    at: 0,
+    threads: [],
+    actors: [row("cart/*", { kind: "group", group }), ...members],
+  });
+  const search = (text: string) => {
+    const view: TableView = { order: "tree", search: text, expanded: new Map() };
+    const visible = listVisible(history.actors, view);
+    return [visible[0]?.actor.row.label, describeUnlistedMatches(history.actors, visible, view)];
+  };
+  assert.equal(search("cart/1")[0], "cart/1");
+  assert.match(search("cart/1")[1] ?? "", /^Only the first matches in cart\/\*/);
+  assert.deepEqual(search("cart/105"), ["cart/105", undefined]);
 });

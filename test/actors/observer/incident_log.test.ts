@@ -88,3 +88,15 @@ test("deriveProgramName() picks the last descriptive part of the path", () => {
   assert.equal(deriveProgramName("/app/index.js"), "program");
   assert.equal(deriveProgramName(undefined), "program");
 });
+
+test("IncidentLog lists a restart with its own crash, not with an earlier one", () => {
+  const log = new IncidentLog(() => undefined);
+  for (const error of ["full", "full", "offline"].map((message) => new Error(message))) {
+    log.add(event("actor.exited", "main/3", { reason: { kind: "error", error } }, "store"));
+    log.add(event("supervisor.restart", "main/2", { id: "store", delay: 0 }));
+  }
+  assert.deepEqual(
+    log.incidents.map(({ kind, count }) => `${count} ${kind}`),
+    ["2 crash", "2 restart", "1 crash", "1 restart"],
+  );
+});

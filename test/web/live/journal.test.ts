@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { parseScenario, writeYaml } from "../../../src/lab/scenario/mod.ts";
 import { EventJournal } from "../../../src/web/live/journal.ts";
 import type { ClusterUpdate, LiveEvent } from "../../../src/web/live/protocol.ts";
 
@@ -18,20 +17,6 @@ function news(journal: EventJournal, after?: number): ClusterUpdate {
 const epochs = ({ events }: ClusterUpdate) => events.map(({ at }) => at);
 
 describe("Journal", () => {
-  it("turns a crash of the supervisor into a valid scenario with the same strategy", async () => {
-    const journal = new EventJournal(PEERS);
-    journal.add({
-      kind: "fault.supervisor",
-      at: 5,
-      node: "main",
-      data: { id: 1, peers: ["peer-1"] },
-    });
-    const supervisor = { strategy: "one_for_all" } as const;
-    const text = await writeYaml(journal.toScenario("mine", { supervisor }));
-    const { schedule: { cluster, faults } } = await parseScenario(text);
-    assert.deepEqual([cluster.supervisor, faults[0]?.verb], [supervisor, "supervisor"]);
-  });
-
   it("returns the initial peers first, and then each event once", () => {
     const journal = new EventJournal(PEERS);
     journal.add(elected(2));
@@ -44,27 +29,15 @@ describe("Journal", () => {
     assert.deepEqual(epochs(news(journal, next.last)), []);
   });
 
-  it("evicts old events and reports how many a late reader missed", () => {
+  it("evicts old events, and gives a late reader the state before the remaining events", () => {
     const journal = new EventJournal(PEERS, { events: 10 });
     const { last } = news(journal);
     for (let epoch = 2; epoch <= 101; epoch++) journal.add(elected(epoch));
     const late = news(journal, last);
     const kept = late.events.length;
     assert.ok(kept >= 10 && kept <= 11, `${kept} events are kept`);
-    assert.equal(late.begin?.missed, 100 - kept);
     assert.equal(late.begin?.peers[0]?.epoch, 101 - kept, "the peers before the first event");
     assert.equal(late.events.at(-1)?.at, 101);
-  });
-
-  it("omits faults on remote peers from the recorded scenario", () => {
-    const journal = new EventJournal(PEERS);
-    const happens = (kind: string, data: LiveEvent["data"]): void =>
-      journal.add({ kind, at: 5, node: "t1", data });
-    happens("peer.up", { peer: "hall-1", machine: "hall" });
-    happens("fault.crash", { id: 1, how: "exit", peers: ["hall-1"] });
-    happens("fault.crash", { id: 2, how: "exit", peers: ["peer-1"] });
-    const { cluster, faults } = journal.toScenario("two machines");
-    assert.deepEqual([cluster.peers, faults.map(({ who }) => who)], [1, [["peer-1"]]]);
   });
 
   it("limits its total size if the events are large", () => {
@@ -81,6 +54,6 @@ describe("Journal", () => {
     journal.reset([{ ...PEERS[0], epoch: 9 }], 7);
     journal.add(elected(10));
     const { begin, events } = news(journal, last);
-    assert.deepEqual([begin?.missed, begin?.peers[0]?.epoch, events.length], [7, 9, 1]);
+    assert.deepEqual([begin?.peers[0]?.epoch, events.length], [9, 1]);
   });
 });

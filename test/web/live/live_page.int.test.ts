@@ -18,9 +18,9 @@ const HTML = "<!doctype html><script>1 + 1</script>";
 async function opened(ask: ClusterCall = () => Promise.resolve("done")) {
   const peers = [{ id: "peer-1", up: true, role: "tracker", epoch: 1, tracker: "peer-1" }] as const;
   const cluster: LiveCluster = {
-    name: "brisk-otter",
     now: () => 0,
     ask,
+    status: () => Promise.resolve({ peers, faults: [], voters: 1, transfers: [] }),
     read(_options, _fn, begun) {
       begun(peers, 0);
       return Promise.resolve();
@@ -29,7 +29,7 @@ async function opened(ask: ClusterCall = () => Promise.resolve("done")) {
   return await openLivePage(cluster, {
     html: HTML,
     port: 0,
-    play: (scenario) => Promise.resolve(JSON.stringify(scenario)),
+    play: () => Promise.resolve(HTML),
   });
 }
 
@@ -85,6 +85,12 @@ describe("the web UI server", { skip }, () => {
     assert.equal(await statusOf(page.address, { host, origin }), 200);
     assert.equal(await statusOf(page.address, { host, origin: "http://pages.example" }), 403);
     assert.equal(await statusOf(page.address, { host, origin: "null" }), 403);
+  });
+
+  it("redirects the URL without its final slash, against which the page's requests fail", async () => {
+    await using page = await opened();
+    const answer = await fetch(page.address.slice(0, -1));
+    assert.deepEqual([answer.url, await answer.text()], [page.address, HTML]);
   });
 
   it("accepts a forwarded port, but not another origin on the same machine", async () => {

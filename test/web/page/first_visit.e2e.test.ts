@@ -66,7 +66,7 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   const arrow = page.getByRole("img", { name: "peer-5 sends very_big.txt to peer-" });
   await arrow.waitFor();
   await files.getByText("done, from peer-5").waitFor();
-  assert.equal(await arrow.count(), 0);
+  await arrow.waitFor({ state: "detached" });
   await events.locator("li:not(.bad)", { hasText: /\(downlink [^)]+\)$/ }).waitFor();
   await events.getByText('downloaded "very_big.txt"').waitFor();
 

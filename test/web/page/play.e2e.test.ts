@@ -51,11 +51,11 @@ test(
     }
 
     await press(page, "Before and after");
-    await says(page, /Your crash added 1[45]\d ms without a tracker/);
+    await says(page, /Your crash added 1[456]\d ms of unavailable time/);
     const captions = await page.locator("figcaption").allTextContents();
     assert.match(
       captions.join("|"),
-      /^Without your crash one tracker throughout\|With your crash 1\d\d ms/,
+      /^Without your crash unavailable 0 ms.*\|With your crash unavailable 1\d\d ms/,
     );
     assert.deepEqual(await page.locator("figure .tracker .sign").allTextContents(), ["3", "4"]);
     await press(page, "Back");
@@ -106,9 +106,9 @@ test(
   "a peer's card offers faults, and a message's card drops or delays only that message",
   options,
   async () => {
-    const { page } = await play({ hash: "#t=105" });
+    const { page } = await play({ hash: "#t=83" });
     for (const [peer, deed] of [["peer-1", "Drop"], ["peer-5", "Delay"]] as const) {
-      await seek(page, 105);
+      await seek(page, 83);
       await page.getByRole("button", { name: `From peer-3 to ${peer}` }).locator(".body").click();
       await page.getByRole("dialog", { name: "Heartbeat" }).getByText(`to ${peer}, epoch 1`)
         .waitFor();
@@ -125,9 +125,9 @@ test(
     const lost = lines.filter(({ kind }) => kind === "message.dropped");
     assert.deepEqual(lost.map(({ peer, data }) => `${peer} ${data.to}`), ["peer-3 peer-1"]);
     const heard = lines.find(({ kind, peer, t }) =>
-      kind === "message.received" && peer === "peer-5" && t > 90
+      kind === "message.received" && peer === "peer-5" && t > 70
     );
-    assert.ok(heard.t > 130 && heard.t < 145, `the heartbeat of 95 ms came at ${heard.t}`);
+    assert.ok(heard.t > 110 && heard.t < 125, `the heartbeat of 75 ms came at ${heard.t}`);
   },
 );
 
@@ -328,5 +328,5 @@ test("the seeds dialog shows an unfinished failover as a lower bound", options, 
     hash: DESK,
   });
   await press(page, "200 seeds");
-  await page.getByRole("dialog").getByText(/n = (\d+), \1 unfinished\): median > 250 ms/).waitFor();
+  await page.getByRole("dialog").getByText(/\((\d+) of \1 unfinished\): p50 > 250 ms/).waitFor();
 });

@@ -46,6 +46,8 @@ export interface ActiveFault {
   readonly since: number;
   /** The name of the machine that injected the fault. Absent if this machine injected it. */
   readonly by?: string;
+  /** The parameters from the fault's event, such as a partition's `groups`. Absent if it has none. */
+  readonly details?: Readonly<Record<string, unknown>>;
 }
 
 /**

@@ -28,8 +28,11 @@ export interface ClusterFaultEvents {
   };
   /** A fault makes the tracker step down and notify its followers. */
   "fault.resign": InjectedFault;
-  /** A fault crashed the name registry. */
-  "fault.registry": InjectedFault;
+  /** A fault crashed the name registry. With `hold`, it stays down until the fault is undone. */
+  "fault.registry": InjectedFault & {
+    /** Set if the registry stays down until the fault is undone. */
+    readonly hold?: true;
+  };
   /** A fault killed the peers' supervisor, and with it every peer. */
   "fault.supervisor": InjectedFault;
   /** A fault makes the election timers of peers expire at the same time, or far apart. */

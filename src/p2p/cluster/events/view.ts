@@ -11,6 +11,10 @@ export function emptyView(peers: readonly string[]): ClusterView {
   return new Map(peers.map((id) => [id, down(id, 0)]));
 }
 
+export function indexPeers(peers: readonly PeerView[]): ClusterView {
+  return new Map(peers.map((peer) => [peer.id, peer]));
+}
+
 function down(id: string, epoch: number): PeerView {
   return { id, up: false, role: "down", epoch, tracker: undefined };
 }

@@ -9,7 +9,7 @@ import { HelpDialog, ShareDialog } from "./views/dialog.tsx";
 import { resolveShortcut } from "../keyboard.ts";
 import { EventLog, FailedChecks } from "./views/event_log.tsx";
 import { ComparisonView } from "./views/comparison.tsx";
-import { Phrase } from "./phrase.tsx";
+import { Phrase, Problem } from "./phrase.tsx";
 import { SeedsDialog } from "./views/seeds.tsx";
 import type { PageState } from "./state/page_state.ts";
 import { StoryGallery } from "./views/story_gallery.tsx";
@@ -96,11 +96,13 @@ function installListeners(stage: PageState): () => void {
     act();
   }, options);
   // Blur a control after a mouse click. Otherwise, Space would activate the control again.
-  addEventListener("click", ({ detail, target }) => {
-    const pressed = (target as Element).closest<HTMLElement>(
-      "button, [role=button], [type=checkbox]",
-    );
-    if (detail > 0) pressed?.blur();
+  addEventListener("click", (event) => {
+    const target = event.target as Element;
+    if (event.detail > 0) {
+      target.closest<HTMLElement>("button, [role=button], [type=checkbox]")?.blur();
+    }
+    // A double click injects one fault.
+    if (event.detail > 1 && target.closest("[data-fault]")) event.stopPropagation();
   }, { ...options, capture: true });
   document.addEventListener("fullscreenchange", () => {
     if (document.fullscreenElement === null) stage.isPresenting.value = false;
@@ -124,6 +126,11 @@ function Header({ stage }: { readonly stage: PageState }): JSX.Element {
       </nav>
     );
   }
+  if (stage.isPresenting.value && (view === "scene" || view === "pair")) {
+    return (
+      <nav class="head" aria-label="Page">{button("Exit", () => stage.setPresenting(false))}</nav>
+    );
+  }
   // Only the copy of this page on the documentation site has a `rel=home` link.
   const siteUrl = document.querySelector("link[rel=home]")?.getAttribute("href");
   const toggle = (to: typeof view) => (): void => stage.switchView(view === to ? "scene" : to);
@@ -139,7 +146,6 @@ function Header({ stage }: { readonly stage: PageState }): JSX.Element {
       {view === "desk" && (
         <>
           {button("Present", () => stage.setPresenting(true))}
-
           {(!stage.isReport || stage.story.value) && <ScenarioTitle stage={stage} />}
         </>
       )}
@@ -156,14 +162,11 @@ function ScenarioTitle({ stage }: { readonly stage: PageState }): JSX.Element {
   );
 }
 
-/**
- * Shows problems with the page's URL, the scenario or an injected fault. The advanced view also shows
- * failed checks.
- */
+/** Shows the problems that belong to no control. The advanced view also shows failed checks. */
 function Notices({ stage }: { readonly stage: PageState }): JSX.Element {
   const notice = stage.notice.value;
   const after = stage.player.loaded.value?.run.after;
-  const problems = stage.player.problems.value;
+  const hasEditor = stage.view.value === "desk" && stage.source.scenarios !== undefined;
   return (
     <div class="notices">
       {notice !== undefined && (
@@ -174,9 +177,7 @@ function Notices({ stage }: { readonly stage: PageState }): JSX.Element {
           </button>
         </p>
       )}
-      {problems.length > 0 && (
-        <pre class="problems" role="alert" tabindex={0}><Phrase text={problems.join("\n")} /></pre>
-      )}
+      {!hasEditor && <Problem text={stage.player.problems.value.join("\n")} />}
       {after !== undefined && (stage.view.value === "desk" || stage.view.value === "pair") && (
         <SourceCitation after={after} />
       )}

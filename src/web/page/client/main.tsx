@@ -30,7 +30,7 @@ function startPlayer(): void {
     : new SimulatedSource(simulator, pageLocation?.spec ?? home, isHome ? opening : undefined);
   const first = pageLocation ?? (isReport ? { t: 0, isRunning: false } : undefined);
   const stage = new PageState(source, { home, stories, isReport, first });
-  stage.notice.value = notice;
+  stage.notice.value = notice ?? (isHome ? start.notice : undefined);
   if (kept !== undefined && pageLocation === undefined) stage.focusKeyEvent();
   if (kept !== undefined && !isHome) stage.open(pageLocation);
   render(<App stage={stage} home={start} />, app);

@@ -1,6 +1,7 @@
 // Text that keeps updating on a page that the browser has translated.
 
 import type { JSX } from "preact";
+import { printable } from "../../../actors/util/text.ts";
 
 /**
  * Renders changing text so that it still updates after the browser has translated the page. The
@@ -9,4 +10,11 @@ import type { JSX } from "preact";
  */
 export function Phrase({ text }: { readonly text: string }): JSX.Element {
   return <bdi key={text}>{text}</bdi>;
+}
+
+/** Shows why an action failed, if it did. It belongs beside the control that caused the action. */
+export function Problem({ text }: { readonly text: string | undefined }): JSX.Element | null {
+  if (!text) return null;
+  const lines = text.split("\n").map(printable).join("\n");
+  return <p key={text} class="problem" role="alert" tabindex={0}>{lines}</p>;
 }

@@ -22,8 +22,8 @@ interface BlockedLinks {
   readonly blockedLinks: readonly (readonly [from: number, to: number])[];
 }
 
-/** The verbs of the faults that stay active until they are undone. */
-const LASTING_VERBS = verbsWhere(({ resource }) => resource !== undefined);
+/** The verbs of the faults that stay active until they are undone, even without `hold`. */
+const LASTING_VERBS = verbsWhere(({ resource }) => !!resource && resource !== "registry");
 /**
  * The longest link fault that is assumed to target a single message. The diagram does not draw such
  * a short fault as a blocked link.
@@ -90,7 +90,7 @@ export class FaultIndex {
 
   /** A lasting fault stays open until it is undone. Any other fault has zero duration. */
   #recordStart(verb: string, t: number, data: Readonly<Record<string, unknown>>): void {
-    const isHeld = (data["with"] as { hold?: unknown } | undefined)?.hold === true;
+    const isHeld = Object(data["with"] ?? data).hold === true;
     const isOngoing = LASTING_VERBS.has(verb) || data["for"] !== undefined || isHeld;
     this.all.push({
       id: String(data["id"]),
@@ -120,7 +120,7 @@ function listBlockedLinks(
   if (verb === "link" && blocked === true && only === undefined) {
     return pairsBetween(from as string[], to as string[]);
   }
-  return verb === "partition"
+  return verb === "partition" && groups !== undefined
     ? partitionedPairs(peers as string[], groups as string[][], oneWay === true)
     : [];
 }

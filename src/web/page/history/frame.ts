@@ -1,5 +1,6 @@
 // Computes a frame: the state of a run at one time, as plain data without any screen coordinates.
 
+import { quorumOf } from "../../../distributed/election/mod.ts";
 import { FAULT_ROWS, type FaultVerb } from "../../../p2p/cluster/faults/fault_table.ts";
 import type { RunInfo } from "../source.ts";
 import { indexAfter } from "./by_time.ts";
@@ -171,8 +172,8 @@ export function electorateAt(
   { run, history }: IndexedRun,
   t: number,
 ): { voters: number; quorum: number } {
-  const voters = history.votersAt(t) ?? run.rules?.voters ?? run.peers.length;
-  return { voters, quorum: run.rules?.quorum ?? (voters >> 1) + 1 };
+  const voters = history.votersAt(t) ?? run.voting?.voters ?? run.peers.length;
+  return { voters, quorum: quorumOf(run.voting ?? {}, { voters: new Array(voters) }) };
 }
 
 /** Returns the sides of the partition at time `t`, or else the individually blocked links. */
@@ -214,7 +215,7 @@ export function isQuorumLost(run: IndexedRun, t: number): boolean {
 
 /** Returns "majority", or "quorum" if the scenario sets its own quorum. */
 export function nameQuorum({ run }: IndexedRun): string {
-  return run.rules?.quorum === undefined ? "majority" : "quorum";
+  return run.voting?.quorum === undefined ? "majority" : "quorum";
 }
 
 /** Computes the frame for run time `t`. `pace` determines how long brief events stay visible. */
@@ -265,7 +266,7 @@ class FrameBuilder {
       const wait = role === "tracker" || role === "down" || seats.size > 0 || isAsleep
         ? undefined
         : this.#getRemainingTimeout(peer, epoch);
-      const downState = is === undefined ? [] : [is.isStopped ? "stopped" : "crashed"];
+      const downState = is === undefined ? ["not started"] : [is.isStopped ? "stopped" : "crashed"];
       const state = role === "down" ? downState : [
         ...role === "tracker" ? [lease === 0 ? "lease expired" : "tracker"] : [],
         ...role === "learner" ? ["learner"] : [],

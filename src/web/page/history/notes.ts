@@ -9,8 +9,12 @@ import type { RunHistory, TimedNote } from "./history.ts";
  * on real threads.
  */
 export function dropRunSpecificNotes(schedule: Schedule): Schedule {
-  const { notes = [], ...rest } = schedule;
-  return notes.some(({ say }) => /\bpeer-\d/i.test(say)) ? rest : schedule;
+  const { notes, ...rest } = schedule;
+  return namesPeer(notes) ? rest : schedule;
+}
+
+export function namesPeer(notes: unknown): boolean {
+  return Array.isArray(notes) && notes.some((note) => /\bpeer-\d/i.test(note?.say));
 }
 
 /**

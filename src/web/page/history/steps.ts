@@ -31,6 +31,10 @@ export interface Step extends CaptionText {
 /** The maximum number of words in a headline that is assembled from several sentences of a note. */
 const MAX_HEADLINE_WORDS = 9;
 
+/** The pattern of a sentence's final punctuation. An abbreviation such as `e.g.` does not match. */
+export const SENTENCE_END = "(?<!\\.\\w)[.!?]";
+const SENTENCE_BREAK = new RegExp(`(?<=${SENTENCE_END})\\s+(?=[^a-z\\s]|peer-)`);
+
 /** Whether the caption asks the user to guess the next tracker by clicking a peer. */
 export function isGuess({ headline }: CaptionText): boolean {
   return headline.endsWith("Who is next?");
@@ -109,7 +113,7 @@ export function findKeyStep(steps: readonly Step[]): Step | undefined {
 function splitNote(note: string): CaptionText {
   const [large = "", ...small] = note.trim().split(/\n\s*\n/);
   if (small.length > 0) return { headline: large, below: small.join(" ") };
-  const [first = "", ...others] = large.split(/(?<=[.!?])\s+/);
+  const [first = "", ...others] = large.split(SENTENCE_BREAK);
   const merged = [first];
   while (
     others.length > 0 && [...merged, others[0]].join(" ").split(" ").length <= MAX_HEADLINE_WORDS

@@ -14,6 +14,7 @@ import {
 import { recentMean, type Series } from "../../../actors/observer/history.ts";
 import type { ActorRow, Snapshot } from "../../../actors/observer/protocol.ts";
 import {
+  describeUnlistedMatches,
   listVisible,
   type TableView,
   type VisibleActor,
@@ -48,6 +49,7 @@ export function ActorTable(
 ): JSX.Element {
   const view = store.view.value;
   const visible = useMemo(() => listVisible(store.history.actors, view), [snapshot, view]);
+  const unlisted = describeUnlistedMatches(store.history.actors, visible, view);
   const [topRow, setTopRow] = useState(0);
   const scroller = useRef<HTMLDivElement>(null);
   const first = Math.max(0, Math.min(topRow, visible.length - MAX_VISIBLE_ROWS) - OVERSCAN_ROWS);
@@ -113,6 +115,7 @@ export function ActorTable(
         </div>
       </div>
       {visible.length === 0 && <p class="empty">No actor matches the search.</p>}
+      {unlisted && <p key={unlisted} class="empty">{printable(unlisted)}</p>}
       <StoredMatches store={store} snapshot={snapshot} />
     </section>
   );

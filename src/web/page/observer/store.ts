@@ -68,7 +68,8 @@ export class ObserverStore {
 
   /** Crashes an actor. Rejects with the reason if the system refuses. */
   async crash(actorId: string): Promise<void> {
-    const response = await fetch("crash", { method: "POST", body: actorId });
+    const response = await fetch("crash", { method: "POST", body: actorId }).catch(() => {});
+    if (!response?.ok) throw new Error("The program does not answer. Check that it still runs.");
     const { error } = await response.json() as { readonly error?: string };
     if (error !== undefined) throw new Error(error);
   }

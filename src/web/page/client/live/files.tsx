@@ -1,20 +1,23 @@
 // The list of shared files on the live page, with buttons that start downloads.
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { printable } from "../../../../actors/util/text.ts";
 import { formatBytes } from "../../../../actors/util/units.ts";
 import type { FoundFile } from "../../../../p2p/peer/reports.ts";
 import { BIG_SAMPLE_NAME } from "../../../live/protocol.ts";
 import { leadersAt } from "../../history/frame.ts";
 import { listRunning, rankReceivers } from "../../live/receivers.ts";
+import { Problem } from "../phrase.tsx";
 import type { Player } from "../state/player.ts";
 import type { LiveSource } from "./live_source.ts";
 import { usePolledResult } from "./polled_result.ts";
-import { LatestTransfers } from "./transfers.tsx";
+import { Transfers } from "./transfers.tsx";
 
 /** The maximum number of files to list. The user can find further files by searching. */
 const MAX_LISTED_FILES = 200;
+/** The number of downloads below the list, where they show the effect of a click. */
+const MAX_LATEST_DOWNLOADS = 2;
 /** How long a slow download takes. At full speed, most downloads end before the next frame. */
 const SLOW_DOWNLOAD_SECONDS = 6;
 /** A smaller file has too few chunks to show progress. */
@@ -25,26 +28,25 @@ export function Files(
 ): JSX.Element | null {
   const [query, setQuery] = useState("");
   const [chosen, choose] = useState("");
-  const [problem, setProblem] = useState("");
   const history = player.loaded.value?.history;
   const [method, params] = query.trim() === ""
     ? ["peer.network", { peer: "tracker" }] as const
     : ["peer.search", { peer: "tracker", query }] as const;
   const since = history?.files ?? 0;
-  const files = usePolledResult<readonly FoundFile[]>(source, method, params, since) ?? [];
+  const { result: files = [], problem } = usePolledResult<FoundFile[]>(
+    source,
+    method,
+    params,
+    since,
+  );
   if (history === undefined) return null;
 
   const peers = listRunning(history, source.own);
   const to = peers.includes(chosen) ? chosen : "";
   const receivers = to === "" ? rankReceivers(history, peers) : [to];
   const get: StartDownload = async ({ fileId, name, size }, peer, speed) => {
-    setProblem("");
-    try {
-      if (speed === "slow") await slowDownLine(source, peer, size);
-      await source.ask("peer.download", { peer, file: fileId, name });
-    } catch (error) {
-      setProblem(describeFailure(error as Error, name, peer));
-    }
+    if (speed === "slow") await slowDownLine(source, peer, size);
+    await source.ask("peer.download", { peer, file: fileId, name, resume: true });
   };
   return (
     <>
@@ -62,12 +64,11 @@ export function Files(
             <option value="">any peer</option>
             {peers.map((peer) => <option key={peer}>{peer}</option>)}
           </select>
-        </label>{" "}
-        <span class="bad" role="alert">{printable(problem)}</span>
+        </label>
       </p>
-      {leadersAt(history, history.known).length === 0 && (
-        <p class="dim">Without a tracker, this list may be outdated.</p>
-      )}
+      {leadersAt(history, history.known).length > 0
+        ? <Problem text={problem} />
+        : <p class="dim">Without a tracker, this list may be outdated, and searches fail.</p>}
       <table class="files">
         <thead>
           <tr>
@@ -91,7 +92,9 @@ export function Files(
       {files.length > MAX_LISTED_FILES && (
         <p class="dim">{files.length - MAX_LISTED_FILES} more: search for a name.</p>
       )}
-      <LatestTransfers source={source} player={player} />
+      <div class="latest">
+        <Transfers source={source} player={player} limit={MAX_LATEST_DOWNLOADS} />
+      </div>
     </>
   );
 }
@@ -103,12 +106,10 @@ function withBigSampleFirst(files: readonly FoundFile[]): FoundFile[] {
 }
 
 /** Replaces the messages that name an actor's address or a file ID, which the list does not show. */
-function describeFailure(error: Error & { code?: string }, name: string, peer: string): string {
-  const failure = `${name} was not downloaded`;
-  if (error.code === "noproc") return `${failure}, because ${peer} exited. Click Get to try again.`;
-  if (error.code === "no_tracker") {
-    return `${failure}, because no tracker responded. Try again when ${peer} has a tracker.`;
-  }
+function describeFailure(error: Error & { code?: string }, peer: string): string {
+  if (error.code === "aborted") return "";
+  if (error.code === "noproc") return `${peer} exited. A download that has begun resumes with it.`;
+  if (error.code === "no_tracker") return `No tracker responded. Try again when ${peer} has one.`;
   return error.message;
 }
 
@@ -133,9 +134,18 @@ interface FileProps {
 
 function FileRow(props: FileProps): JSX.Element {
   const { name, size, holders } = props.file;
+  const [problem, setProblem] = useState("");
+  useEffect(() => setProblem(""), [holders.length]);
+  const get: StartDownload = (file, peer, speed) => {
+    setProblem("");
+    return props.get(file, peer, speed).catch((error) => setProblem(describeFailure(error, peer)));
+  };
   return (
     <tr>
-      <td>{printable(name)}</td>
+      <td>
+        {printable(name)}
+        <Problem text={problem} />
+      </td>
       <td class="number">{formatBytes(size)}</td>
       <td class="holders">
         {holders.length === 0 && <span class="bad">no peer</span>}
@@ -146,7 +156,7 @@ function FileRow(props: FileProps): JSX.Element {
           </>
         ))}
       </td>
-      <td>{holders.length > 0 && <GetButtons {...props} />}</td>
+      <td>{holders.length > 0 && <GetButtons {...props} get={get} />}</td>
     </tr>
   );
 }

@@ -1,6 +1,5 @@
 // Keeps the view of a live cluster slightly behind real time, using as few frames as possible.
 
-import type { ReadonlySignal } from "@preact/signals";
 import { effect } from "@preact/signals";
 import type { LoadedRun, Player } from "../state/player.ts";
 import type { LiveSource } from "./live_source.ts";
@@ -57,11 +56,6 @@ export class Follow {
     this.#scheduleFrame(0);
   }
 
-  /** Whether the playback position keeps up with the running cluster. */
-  get on(): ReadonlySignal<boolean> {
-    return this.#player.following;
-  }
-
   /** Jumps to the present, and follows the running cluster from then on. */
   now(): void {
     this.#player.follow(this.#now);
@@ -77,7 +71,7 @@ export class Follow {
   #trimHistory(): void {
     const loaded = this.#player.loaded.peek();
     const isFull = loaded !== undefined && isHistoryFull(loaded);
-    if (!this.on.peek()) isFull && this.#source.suspend();
+    if (!this.#player.following.peek()) isFull && this.#source.suspend();
     else if (isFull || this.#source.outdated) this.#source.reload();
   }
 
@@ -104,7 +98,7 @@ export class Follow {
   }
 
   readonly #onFrame = (): void => {
-    if (!this.on.value) return;
+    if (!this.#player.following.value) return;
     this.#player.follow(this.#now);
     this.#scheduleFrame(this.#getFrameDelay(this.#now));
   };

@@ -1,14 +1,13 @@
 // The data source of the live page. It polls the server for events and sends it faults to inject.
 
-import type { ReadonlySignal, Signal } from "@preact/signals";
+import type { Signal } from "@preact/signals";
 import { signal } from "@preact/signals";
-import type { PeerView } from "../../../../p2p/cluster/api.ts";
-import { applyEvent } from "../../../../p2p/cluster/events/view.ts";
-import type { ClusterUpdate, LiveEvent } from "../../../live/protocol.ts";
+import { untimedFaultToFile } from "../../../../lab/scenario/to_file.ts";
+import type { ClusterUpdate, LiveEvent, LiveStatus } from "../../../live/protocol.ts";
 import { fetchPromptly } from "../fetch_promptly.ts";
-import { toScenarioEntry } from "../../live/fault_line.ts";
 import { indexAfter, insertByTime } from "../../history/by_time.ts";
 import { LiveTraceBuilder } from "../../live/live_trace.ts";
+import { findOpeningState } from "../../live/opening_state.ts";
 import type { ManualFault, RunListener, Source, SourceCapabilities } from "../../source.ts";
 import type { LiveStart } from "../../write_live_page.ts";
 
@@ -18,11 +17,8 @@ const POLL_INTERVAL_MS = 250;
 const IDLE_UPDATE_INTERVAL_MS = 900;
 /** The time before the next poll after a failed request. */
 const RETRY_DELAY_MS = 1_000;
-/** How much history the page loads initially, in milliseconds and in events. */
-const INITIAL_HISTORY_MS = 60_000;
-const MAX_INITIAL_EVENTS = 5_000;
-/** This many events are loaded whatever their age, so that a quiet cluster has an event log. */
-const MIN_INITIAL_EVENTS = 500;
+/** The time between requests for the cluster's status while it emits no events. */
+const STATUS_INTERVAL_MS = 1_000;
 
 /** Connects the page to a running cluster through the server that served the page. */
 export class LiveSource implements Source {
@@ -30,30 +26,24 @@ export class LiveSource implements Source {
     back: false,
     refusal: (verb) => {
       if (verb === "clock") return "Clock faults are available only in a simulation";
-      return verb === "supervisor" && this.#supervisor === undefined
+      return verb === "supervisor" && this.#cluster.plan.supervisor === undefined
         ? "To crash the supervisor, start the cluster with troupe up --strategy one_for_one"
         : undefined;
     },
   };
-  readonly #name: string;
-  readonly #supervisor: LiveStart["supervisor"];
+  readonly present: Signal<LiveStatus | undefined> = signal(undefined);
+  readonly #cluster: LiveStart;
+  /** The `performance.now()` time of the latest status. `Infinity` while a request is pending. */
+  #statusReadAt = -Infinity;
   /** The number of the last received event. Undefined makes the next poll reload the history. */
   #lastEventNumber: number | undefined;
   #isSuspended = false;
   #outdated = false;
-  #localPeers: readonly string[] = [];
   /** Pairs of run time (`t`) and Unix time (`date`) in milliseconds, sorted by run time. */
   #wallTimes: { readonly t: number; readonly date: number }[] = [];
-  readonly #isResponding: Signal<boolean> = signal(true);
 
-  constructor(name: string, supervisor: LiveStart["supervisor"]) {
-    this.#name = name;
-    this.#supervisor = supervisor;
-  }
-
-  /** Whether the server answers, that is, whether the most recent poll succeeded. */
-  get answers(): ReadonlySignal<boolean> {
-    return this.#isResponding;
+  constructor(cluster: LiveStart) {
+    this.#cluster = cluster;
   }
 
   /**
@@ -64,17 +54,12 @@ export class LiveSource implements Source {
     return this.#outdated;
   }
 
-  /**
-   * The IDs of the cluster's own peers, as opposed to peers on other machines. The page can start
-   * downloads only on these peers.
-   */
+  /** The IDs of this machine's peers. The page can start downloads only on these peers. */
   get own(): readonly string[] {
-    return this.#localPeers;
+    return this.present.value?.peers.flatMap(({ id, machine }) => machine ? [] : id) ?? [];
   }
 
-  /**
-   * Reloads the last minute of history, which bounds the memory of a page that is open for days.
-   */
+  /** Reloads the last minute of history, which bounds the page's memory. */
   reload(): void {
     this.#lastEventNumber = undefined;
     this.#isSuspended = false;
@@ -85,50 +70,31 @@ export class LiveSource implements Source {
     this.#isSuspended = true;
   }
 
-  /**
-   * Polls the server and streams the cluster's events to `listener` as trace lines, until the
-   * result is disposed. A failed poll is reported and retried.
-   */
-  watch(listener: RunListener): Disposable {
-    let over = false;
-    /**
-     * `lines` converts events to trace lines. `start` is the time at which the trace begins, and
-     * `updatedAt` is the time of the last update. Both times are in milliseconds on the cluster's
-     * clock.
-     */
+  /** Polls the server, and converts its events to trace lines. A failed poll is retried. */
+  watch(listener: RunListener): void {
+    let hasFailed = false;
+    /** The start of the trace, and the time of the last update, are on the cluster's clock. */
     let [lines, start, updatedAt] = [new LiveTraceBuilder([], 0), 0, 0];
-    /**
-     * The peer IDs that the listener already knows, joined by newlines. Comparing with this string
-     * detects that peers have joined or left.
-     */
+    /** The peer IDs that the listener knows, joined by newlines. */
     let known = "";
     const poll = async (): Promise<number> => {
-      const { begin, events, now, last } = await fetchEventsAfter(this.#lastEventNumber);
-      if (over) return POLL_INTERVAL_MS;
+      const after = this.#lastEventNumber === undefined ? "" : `?after=${this.#lastEventNumber}`;
+      const update = await this.#receive<ClusterUpdate>(fetchPromptly(`news${after}`));
+      const { begin, events, now, last } = update;
+      const opening = begin && findOpeningState(update, await this.#readStatus());
       this.#lastEventNumber = last;
-      if (!this.#isResponding.value) listener.reportProblems([]);
-      this.#isResponding.value = true;
+      if (hasFailed) listener.reportProblems([]);
+      hasFailed = false;
+      const restMs = events.length > 0 ? 0 : STATUS_INTERVAL_MS;
+      // The next poll reports a cluster that does not answer.
+      if (performance.now() - this.#statusReadAt > restMs) this.#readStatus().catch(() => {});
       if (this.#isSuspended) return POLL_INTERVAL_MS;
-      let pending = events;
-      if (begin !== undefined) {
-        const recent = events.findIndex(({ at }) => at >= now - INITIAL_HISTORY_MS);
-        const first = Math.max(
-          0,
-          Math.min(recent < 0 ? events.length : recent, events.length - MIN_INITIAL_EVENTS),
-          events.length - MAX_INITIAL_EVENTS,
-        );
-        pending = events.slice(first);
-        start = Math.max(now - INITIAL_HISTORY_MS, pending[0]?.at ?? now);
-        // Converting run times to wall-clock times needs a reference point at the start of the
-        // trace. Use the last event before the displayed range. If there are no events, use the
-        // browser's clock.
+      const pending = opening?.events ?? events;
+      if (opening !== undefined) {
+        start = opening.start;
+        // If no event relates run times to wall-clock times, use the browser's clock.
         this.#wallTimes = events.length === 0 ? [{ t: now - start, date: Date.now() }] : [];
-        this.#recordWallTimes(events.slice(Math.max(0, first - 1), first), start);
-        lines = new LiveTraceBuilder(
-          applyEventsToPeers(begin.peers, events.slice(0, first)),
-          start,
-          pending[0]?.at,
-        );
+        lines = new LiveTraceBuilder(opening.peers, start, Math.min(start, pending[0]?.at ?? now));
       }
       this.#recordWallTimes(pending, start);
       if (events.length === 0 && begin === undefined && now < updatedAt + IDLE_UPDATE_INTERVAL_MS) {
@@ -137,34 +103,44 @@ export class LiveSource implements Source {
       updatedAt = now;
       const newLines = lines.convert(pending);
       const peers = lines.peers.map(({ id }) => id);
-      if (begin !== undefined) {
+      if (opening !== undefined) {
         known = peers.join("\n");
-        this.#localPeers = lines.peers.flatMap(({ id, machine }) =>
-          machine === undefined ? id : []
-        );
-        const supervisor = this.#supervisor && { ...this.#supervisor, peers: this.#localPeers };
-        listener.begin({ name: this.#name, peers, earliest: 0, supervisor });
+        const { name, plan } = this.#cluster;
+        const supervisor = plan.supervisor && { ...plan.supervisor, peers: this.own };
+        const voting = { ...plan, voters: opening.voters ?? plan.voters ?? peers.length };
+        listener.begin({ name, peers, earliest: 0, supervisor, voting });
       }
       this.#outdated = peers.join("\n") !== known;
-      // The second argument is the time up to which the trace is complete. That is normally the
-      // server's `now`. Threads report with varying delays, so an event can carry a later time,
-      // which is then used instead.
+      // Threads report with varying delays, so an event can be later than the server's `now`.
       listener.addLines(newLines, Math.max(now, events.at(-1)?.at ?? 0) - start);
       return POLL_INTERVAL_MS;
     };
     const again = (): void => {
-      if (over) return;
-      poll().catch((error: unknown) => {
-        this.#isResponding.value = false;
-        const why = error instanceof Error ? error.message.trim() : String(error);
-        listener.reportProblems([
-          `${this.#name} does not answer (${why}). What you see is how it was last.`,
-        ]);
+      poll().catch(({ message }: Error) => {
+        hasFailed = true;
+        this.present.value = undefined;
+        listener.reportProblems([`${message} The page shows its last known state.`]);
         return RETRY_DELAY_MS;
       }).then((ms) => setTimeout(again, ms));
     };
     again();
-    return { [Symbol.dispose]: () => void (over = true) };
+  }
+
+  async #readStatus(): Promise<LiveStatus> {
+    this.#statusReadAt = Infinity;
+    const status = this.ask("status").finally(() => this.#statusReadAt = performance.now());
+    return this.present.value = await status as LiveStatus;
+  }
+
+  /** Returns the JSON of a response. Rejects with a message that names the cluster. */
+  async #receive<T>(request: Promise<Response>): Promise<T> {
+    const response = await request.catch(() => undefined);
+    const body = await response?.json().catch(() => undefined);
+    if (body !== undefined) return body;
+    const why = response?.status === 403
+      ? "Open the URL that troupe printed at its latest start."
+      : "Check that it still runs.";
+    throw new Error(`${this.#cluster.name} does not answer. ${why}`);
   }
 
   /** Stores each event's run time and wall-clock time, so that `dateOf()` can convert them. */
@@ -182,7 +158,7 @@ export class LiveSource implements Source {
   }
 
   async inject(fault: ManualFault): Promise<void> {
-    await this.ask("fault", toScenarioEntry(fault));
+    await this.ask("fault", untimedFaultToFile(fault));
   }
 
   /**
@@ -191,11 +167,11 @@ export class LiveSource implements Source {
    */
   async ask(method: string, params: Readonly<Record<string, unknown>> = {}): Promise<unknown> {
     const body = JSON.stringify({ method, params });
-    let answer = await parseReply(fetch("ask", { method: "POST", body }));
+    let answer = await this.#receive<ControlReply>(fetch("ask", { method: "POST", body }));
     // If a call is slow, the server replies with a ticket number (`later`) instead of keeping the
     // connection open. Poll with that number until the result is ready.
     while (answer.later !== undefined) {
-      answer = await parseReply(fetch(`answer?number=${answer.later}`));
+      answer = await this.#receive<ControlReply>(fetch(`answer?number=${answer.later}`));
     }
     if (answer.error !== undefined) {
       const { message, code } = answer.error;
@@ -209,28 +185,4 @@ interface ControlReply {
   readonly result?: unknown;
   readonly error?: { readonly message: string; readonly code: string };
   readonly later?: number;
-}
-
-async function parseReply(asked: Promise<Response>): Promise<ControlReply> {
-  return await (await asked).json() as ControlReply;
-}
-
-/**
- * Fetches the cluster events after the event number `lastEventNumber`. If `lastEventNumber` is undefined, fetches the
- * recent history and the initial state of the peers.
- */
-async function fetchEventsAfter(lastEventNumber: number | undefined): Promise<ClusterUpdate> {
-  const answer = await fetchPromptly(
-    lastEventNumber === undefined ? "news" : `news?after=${lastEventNumber}`,
-  );
-  if (!answer.ok) throw new Error(await answer.text());
-  return await answer.json() as ClusterUpdate;
-}
-
-function applyEventsToPeers(
-  peers: readonly PeerView[],
-  events: readonly LiveEvent[],
-): readonly PeerView[] {
-  const view = new Map(peers.map((peer) => [peer.id, peer]));
-  return [...events.reduce<ReadonlyMap<string, PeerView>>(applyEvent, view).values()];
 }

@@ -9,17 +9,18 @@ import { Follow } from "./follow.ts";
 import { LiveSource } from "./live_source.ts";
 import { Panels } from "./panels.tsx";
 
-const { name, supervisor, restartsPeers } = readJson<LiveStart>("start");
-const source = new LiveSource(name, supervisor);
+const start = readJson<LiveStart>("start");
+const source = new LiveSource(start);
 const stage = new PageState(source);
 // A visitor's first crash shows a restart. Without restarts, only a held crash can be healed.
-if (restartsPeers) stage.faultDuration.value = "default";
+if (start.plan.restart !== false) stage.faultDuration.value = "default";
 const { player } = stage;
 const follow = new Follow(player, source);
+stage.returnToPresent = () => follow.now();
 
 render(
   <App stage={stage}>
-    <Panels source={source} player={player} follow={follow} />
+    <Panels source={source} player={player} />
   </App>,
   document.getElementById("app")!,
 );

@@ -1,6 +1,6 @@
 // A hook that polls a method of the running cluster.
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { LiveSource } from "./live_source.ts";
 
 /** The minimum and maximum time between two calls by `usePolledResult`. */
@@ -9,7 +9,7 @@ const MAX_POLL_INTERVAL_MS = 60_000;
 
 /**
  * Repeatedly calls a method of the cluster's control socket while the page is visible, and returns
- * the latest result. By default, the interval is one second.
+ * the latest result for `params`, and the error of the latest call. By default, the interval is one second.
  *
  * @param changeKey any value that changes when the result may be outdated. Passing it enables backoff:
  * the interval doubles after each result, and returns to one second when the value changes.
@@ -19,20 +19,21 @@ export function usePolledResult<T>(
   method: string,
   params: Readonly<Record<string, unknown>>,
   changeKey?: unknown,
-): T | undefined {
-  const [answer, setAnswer] = useState<T>();
+): { readonly result?: T; readonly problem?: string } {
+  const [answer, setAnswer] = useState({});
+  const latest = useMemo(() => ({}), [JSON.stringify([method, params])]);
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let over = false;
     let wait = MIN_POLL_INTERVAL_MS;
     const ask = async (): Promise<void> => {
-      // A call to a peer that is down fails. Keep the previous result in that case.
-      const result = document.hidden ? undefined : await source.ask(method, params).catch(() => {});
+      const outcome = document.hidden ? undefined : await source.ask(method, params)
+        .then((result) => ({ result }), ({ message }: Error) => ({ problem: message }));
       if (over) return;
-      if (result !== undefined) {
-        setAnswer(result as T);
-        if (changeKey !== undefined) wait *= 2;
+      if (outcome !== undefined) {
+        setAnswer({ ...Object.assign(latest, { problem: undefined }, outcome) });
       }
+      if (outcome !== undefined && "result" in outcome && changeKey !== undefined) wait *= 2;
       timer = setTimeout(
         ask,
         document.hidden ? MIN_POLL_INTERVAL_MS : Math.min(wait, MAX_POLL_INTERVAL_MS),
@@ -43,6 +44,6 @@ export function usePolledResult<T>(
       over = true;
       clearTimeout(timer);
     };
-  }, [source, method, JSON.stringify(params), changeKey]);
+  }, [source, latest, changeKey]);
   return answer;
 }

@@ -47,6 +47,12 @@ interface PageStateOptions {
   readonly first?: Omit<PageLocation, "spec"> | undefined;
 }
 
+type LocationStack = Signal<readonly PageLocation[]>;
+
+function push(stack: LocationStack, location: PageLocation): void {
+  stack.value = [...stack.value, location];
+}
+
 export function isSameRun(a: RunSpec, b: RunSpec): boolean {
   return a.text === b.text && a.seed === b.seed && !a.without === !b.without;
 }
@@ -106,9 +112,11 @@ export class PageState {
    * before the change.
    */
   onNavigate: (before: PageLocation) => void = () => {};
+  /** Makes the view follow a running cluster. Undefined for a simulation. */
+  returnToPresent: (() => void) | undefined;
   /** The undo and redo stacks. The last entry is restored first. */
-  readonly #undoStack: PageLocation[] = [];
-  readonly #redoStack: PageLocation[] = [];
+  readonly undoStack: LocationStack = signal([]);
+  readonly redoStack: LocationStack = signal([]);
   #queue: Promise<void> = Promise.resolve();
   /**
    * Whether playback was running before it was paused automatically. Opening a details popover or
@@ -306,14 +314,14 @@ export class PageState {
     this.#inject(createTimedFault(offer, who, Number(duration) || Infinity));
   }
 
-  /** Partitions the peers with the indexes in `group` from all other peers. */
-  partition(group: readonly number[], drawn?: PageLocation["drawn"]): void {
+  /** Partitions the peers in `group`, given by index or keyword, from all other peers. */
+  partition(group: readonly (number | string)[], drawn?: PageLocation["drawn"]): void {
     const peers = this.player.loaded.value?.run.peers ?? [];
     if (group.length === 0) return;
     this.drawn.value = drawn;
     this.injectOffer(
       FAULT_OFFERS.partition[0]!,
-      group.map((peer) => peers[peer]!).sort(compareNatural),
+      group.map((peer) => peers[Number(peer)] ?? String(peer)).sort(compareNatural),
     );
   }
 
@@ -354,9 +362,8 @@ export class PageState {
     const { player, source } = this;
     if (source.can.onlyReplay) return;
     if (this.view.value === "stories" || this.view.value === "pair") return;
-    // Time 0 is the end of the first election. Faults cannot be injected before that, so clamp
-    // negative times to 0.
-    const at = Math.max(0, player.targetPosition ?? 0);
+    this.returnToPresent?.();
+    const at = player.targetPosition ?? 0;
     const isOver = player.ending.value !== undefined && at >= player.loaded.value!.known;
     const ran = this.card.value !== undefined && this.#wasPlaying;
     batch(() => {
@@ -385,13 +392,13 @@ export class PageState {
   // ------------------------------------------------------------ switching scenarios
 
   #recordChange(before: PageLocation): void {
-    this.#undoStack.push(before);
-    this.#redoStack.length = 0;
+    push(this.undoStack, before);
+    this.redoStack.value = [];
     this.onNavigate(before);
   }
 
   /** Runs `change` after all earlier changes to the scenario. Does nothing for a live cluster. */
-  #enqueue(change: () => void): void {
+  #enqueue(change: () => void | Promise<void>): void {
     if (this.source.scenarios !== undefined) this.#queue = this.#queue.then(change);
   }
 
@@ -450,13 +457,12 @@ export class PageState {
   open(location: PageLocation): void {
     this.#enqueue(() => {
       const now = this.location;
-      const leadsThere = (stack: PageLocation[]): boolean =>
-        stack.length > 0 && isSameRun(stack.at(-1)!.spec, location.spec) &&
-        stack.pop() !== undefined;
       if (!isSameRun(now.spec, location.spec)) {
-        if (leadsThere(this.#undoStack)) this.#redoStack.push(now);
-        else if (leadsThere(this.#redoStack)) this.#undoStack.push(now);
-        else this.#undoStack.push(now);
+        const from = [this.undoStack, this.redoStack].find(({ value }) =>
+          value.length > 0 && isSameRun(value.at(-1)!.spec, location.spec)
+        );
+        if (from !== undefined) from.value = from.value.slice(0, -1);
+        push(from === this.undoStack ? this.redoStack : this.undoStack, now);
       }
       this.#navigate(location);
     });
@@ -464,28 +470,34 @@ export class PageState {
 
   /** Simulates the edited scenario `text`, keeping the playback position. */
   editScenario(text: string): void {
-    this.#enqueue(() => {
+    this.#enqueue(async () => {
       const before = this.location;
       if (text === before.spec.text) return;
-      this.source.scenarios!.play({ ...before.spec, text });
+      await this.source.scenarios!.edit(text);
       this.#recordChange(before);
     });
   }
 
+  /** Returns a scenario that reproduces the run, including the changes that are still queued. */
+  exportScenario(): Promise<string> {
+    return this.#queue.then(() => this.source.scenarios!.export());
+  }
+
   undo(): void {
-    this.#restoreFrom(this.#undoStack, this.#redoStack);
+    this.#restoreFrom(this.undoStack, this.redoStack);
   }
 
   redo(): void {
-    this.#restoreFrom(this.#redoStack, this.#undoStack);
+    this.#restoreFrom(this.redoStack, this.undoStack);
   }
 
   /** Restores the last state on the stack `from`, and pushes the current state onto `to`. */
-  #restoreFrom(from: PageLocation[], to: PageLocation[]): void {
+  #restoreFrom(from: LocationStack, to: LocationStack): void {
     this.#enqueue(() => {
-      const [now, next] = [this.location, from.pop()];
+      const [now, next] = [this.location, from.value.at(-1)];
       if (next === undefined) return;
-      to.push(now);
+      from.value = from.value.slice(0, -1);
+      push(to, now);
       const view = now.view === "desk" ? "desk" : "scene";
       this.#navigate({
         ...next,

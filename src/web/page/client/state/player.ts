@@ -64,6 +64,8 @@ export class Player implements RunListener {
   readonly #speed: Signal<number>;
   readonly #slowing: Signal<boolean>;
   readonly #problems: Signal<readonly string[]> = signal([]);
+  /** Why the latest fault could not be injected. */
+  readonly faultProblem: Signal<string | undefined> = signal(undefined);
   readonly #ending: Signal<RunOutcome | undefined> = signal(undefined);
   /** The current mapping from run time to real time. */
   readonly pace: ReadonlySignal<Pace> = computed(() => {
@@ -325,6 +327,7 @@ export class Player implements RunListener {
   /** `Infinity` means the end of the run, even if it is not simulated yet. */
   seek(t: number): void {
     this.#following.value = false;
+    this.faultProblem.value = undefined;
     this.#moveTo(t);
   }
 
@@ -458,7 +461,7 @@ export class Player implements RunListener {
 
   /**
    * Injects a fault at run time `at`. Playback stops until the source has accepted the fault. A
-   * failure is reported through `problems`.
+   * failure is reported through `faultProblem`.
    *
    * @param earlierChanges the injection waits for these changes to the scenario
    */
@@ -467,11 +470,14 @@ export class Player implements RunListener {
     await earlierChanges;
     try {
       this.#injectedAt = Math.min(this.#injectedAt ?? at, at);
+      if (at < 0) {
+        throw new Error("Faults can begin only after the first election. Continue first.");
+      }
       await this.source.inject(fault, at);
-      this.#problems.value = [];
+      this.faultProblem.value = undefined;
     } catch (error) {
       this.#injectedAt = undefined;
-      this.#problems.value = [error instanceof Error ? error.message : String(error)];
+      this.faultProblem.value = (error as Error).message;
     }
     this.#pendingFaults.value--;
     this.#isStartedByUser = false;

@@ -30,7 +30,7 @@ export class SimulatedSource implements Source, ScenarioControls {
   /** A second simulator worker, for simulations that run in the background without being played. */
   #backgroundSimulator: comlink.Remote<Simulator> | undefined;
   #backgroundQueue: Promise<unknown> = Promise.resolve();
-  readonly #listeners = new Set<RunListener>();
+  #listener: RunListener | undefined;
   readonly #changeListeners = new Set<(spec: RunSpec) => void>();
   /**
    * The listener that receives the current simulation from the worker. An earlier simulation may
@@ -59,32 +59,31 @@ export class SimulatedSource implements Source, ScenarioControls {
     return this.#spec;
   }
 
-  watch(listener: RunListener): Disposable {
-    this.#listeners.add(listener);
-    if (this.#listeners.size === 1) this.play(this.#spec);
-    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
+  watch(listener: RunListener): void {
+    this.#listener = listener;
+    this.play(this.#spec);
   }
 
   play(spec: RunSpec): void {
     this.#spec = spec;
     for (const fn of this.#changeListeners) fn(spec);
-    const each = (notify: (listener: RunListener) => void): void => {
-      if (this.#workerListener === listener) this.#listeners.forEach(notify);
+    const forward = (notify: (listener: RunListener) => void): void => {
+      if (this.#workerListener === listener) notify(this.#listener!);
     };
     // The number of trace lines by which the page is ahead of the simulator. The page may already
     // have played a precomputed start of the trace. The simulator sends those lines again, so they
     // are skipped.
     let ahead = 0;
     const listener: WorkerListener = {
-      begin: (run) => each((listener) => ahead === 0 && listener.begin(run)),
+      begin: (run) => forward((listener) => ahead === 0 && listener.begin(run)),
       addLines(text, known) {
         const all: readonly TraceLine[] = JSON.parse(text);
         const lines = all.slice(ahead);
         ahead = Math.max(0, ahead - all.length);
-        each((listener) => listener.addLines(lines, known));
+        forward((listener) => listener.addLines(lines, known));
       },
-      end: (ending) => each((listener) => listener.end(ending)),
-      reportProblems: (lines) => each((listener) => listener.reportProblems(lines)),
+      end: (ending) => forward((listener) => listener.end(ending)),
+      reportProblems: (lines) => forward((listener) => listener.reportProblems(lines)),
     };
     this.#workerListener = listener;
     const opening = this.#precomputedOpening;
@@ -92,7 +91,7 @@ export class SimulatedSource implements Source, ScenarioControls {
     if (opening !== undefined) {
       const { run, lines } = opening;
       ahead = lines.length;
-      each((listener) => {
+      forward((listener) => {
         listener.begin(run);
         listener.addLines(lines, lines.at(-1)?.t ?? 0);
       });
@@ -120,21 +119,31 @@ export class SimulatedSource implements Source, ScenarioControls {
   async inject(fault: ManualFault, at: number): Promise<void> {
     const spec = this.#spec;
     const { simulator } = await this.#start();
-    this.play({ ...spec, text: await simulator.add(spec.text, fault, at) });
+    this.play({ ...spec, text: await simulator.withFault(spec.text, fault, at) });
   }
 
-  simulateInBackground(
-    { text, seed, without = false }: RunSpec,
-    ms: number,
-    leftOut?: string,
-  ): Promise<Trace> {
-    return this.#runInBackground((simulator) =>
-      simulator.trace({ text, seed, without }, ms, leftOut)
-    );
+  async edit(text: string): Promise<void> {
+    const spec = this.#spec;
+    const { simulator } = await this.#start();
+    const [before, typed] = [await simulator.readSeed(spec.text), await simulator.readSeed(text)];
+    this.play({ ...spec, text, seed: typed === before ? spec.seed : typed ?? spec.seed });
   }
 
-  evaluate({ text, seed, without = false }: RunSpec): Promise<SeedResult> {
-    return this.#runInBackground((simulator) => simulator.evaluate({ text, seed, without }));
+  async export(): Promise<string> {
+    return await (await this.#start()).simulator.withSeed(this.#spec.text, this.#spec.seed);
+  }
+
+  async omitFault(id: string): Promise<RunSpec> {
+    const { simulator } = await this.#start();
+    return { ...this.#spec, text: await simulator.withoutFault(this.#spec.text, id) };
+  }
+
+  simulateInBackground(spec: RunSpec, ms: number): Promise<Trace> {
+    return this.#runInBackground((simulator) => simulator.trace(spec, ms));
+  }
+
+  evaluate(spec: RunSpec): Promise<SeedResult> {
+    return this.#runInBackground((simulator) => simulator.evaluate(spec));
   }
 
   /** Queues `task` for the second simulator, because a thread simulates one run at a time. */
@@ -147,9 +156,8 @@ export class SimulatedSource implements Source, ScenarioControls {
     return result;
   }
 
-  onChange(fn: (spec: RunSpec) => void): Disposable {
+  onChange(fn: (spec: RunSpec) => void): void {
     this.#changeListeners.add(fn);
-    return { [Symbol.dispose]: () => void this.#changeListeners.delete(fn) };
   }
 
   async runSeeds(

@@ -7,15 +7,16 @@ import { FAULT_OFFERS, HEAL } from "../../fault_offers.ts";
 import { isQuorumLost, leadersAt, partitionAt } from "../../history/frame.ts";
 import { describeQuorum, describeState } from "../../history/state_caption.ts";
 import type { CaptionText, Step } from "../../history/steps.ts";
-import { isGuess, listManualFaults } from "../../history/steps.ts";
+import { isGuess, listManualFaults, SENTENCE_END } from "../../history/steps.ts";
 import type { RunInfo } from "../../source.ts";
-import { Phrase } from "../phrase.tsx";
+import { Phrase, Problem } from "../phrase.tsx";
 import type { LoadedRun } from "../state/player.ts";
 import { epochColor } from "../diagram/ring.tsx";
 import type { PageState } from "../state/page_state.ts";
 
 /** A caption with more characters than this uses a smaller font. */
 const LONG_CAPTION_LENGTH = 70;
+const PEER_AT_SENTENCE_START = new RegExp(`(?<=^|${SENTENCE_END}\\s+)p(?=eer-\\d)`, "g");
 
 /** Re-renders only when the caption changes, rather than on every frame. */
 export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
@@ -28,6 +29,7 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
       leadersAt(loaded.history, player.step.value?.t ?? t),
       explainLostQuorum(loaded, t),
       loaded.history.faults.at(t).length,
+      listDownPeers(loaded, t),
       player.steps.value.length,
       loaded.run.lesson,
       stage.story.value?.name,
@@ -57,21 +59,23 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
       {current !== undefined && step?.isNote && (
         <StoryProgress {...{ stage, loaded: current, step }} />
       )}
+      {stage.returnToPresent && <Tense stage={stage} />}
       {/* The keys replace each caption as a whole. See Phrase. */}
       <div aria-live="polite">
         <Heading
           key={headline}
           class={`sentence ${title.length > LONG_CAPTION_LENGTH ? "long" : ""}`}
         >
-          {capitalizeSentences(headline).split("\n").map((line, i) => (
+          {capitalizePeers(headline).split("\n").map((line, i) => (
             <span key={i}>{named(`${line} `)}</span>
           ))}
         </Heading>
         {detail !== undefined && (
-          <p key={`below ${detail}`} class="below">{named(capitalizeSentences(detail))}</p>
+          <p key={`below ${detail}`} class="below">{named(capitalizePeers(detail))}</p>
         )}
       </div>
-      {current !== undefined && !isAdvanced && (
+      {!isAdvanced && <Problem text={player.faultProblem.value} />}
+      {current !== undefined && !isAdvanced && !isPast(stage) && (
         <div class="acts">
           {step === undefined
             ? <SuggestedFaults {...{ stage, loaded: current, t }} />
@@ -82,10 +86,39 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
   );
 }
 
-/** Also escapes control and bidirectional characters, except line breaks. */
-function capitalizeSentences(text: string): string {
-  return text.split("\n").map(printable).join("\n")
-    .replace(/(?<=^|[.!?]\s+)\p{Ll}/gu, (letter) => letter.toUpperCase());
+/** Capitalizes a peer's name that begins a sentence, and escapes control characters in each line. */
+function capitalizePeers(text: string): string {
+  return text.split("\n").map(printable).join("\n").replace(PEER_AT_SENTENCE_START, "P");
+}
+
+function isPast({ player, returnToPresent }: PageState): boolean {
+  return returnToPresent !== undefined && !player.following.value;
+}
+
+/** Says whether the page shows the present of a running cluster, and offers the way back to it. */
+function Tense({ stage }: { readonly stage: PageState }): JSX.Element {
+  if (isPast(stage)) {
+    return (
+      <p key="past" class="kicker tense">
+        <b>○ This is the past.</b>
+        <button type="button" class="soft" onClick={stage.returnToPresent}>Back to live</button>
+      </p>
+    );
+  }
+  return stage.source.present?.value === undefined
+    ? <p key="silent" class="kicker tense">○ no answer</p>
+    : (
+      <p key="live" class="kicker tense">
+        <b class="good">● live</b>
+      </p>
+    );
+}
+
+/** Returns the IDs of the peers that are down, and that no supervisor is going to restart. */
+function listDownPeers({ history }: LoadedRun, t: number): string[] {
+  return history.peers.filter((id, peer) =>
+    history.at(peer, t)?.role === "down" && !history.restarts.isExpected(id, t)
+  );
 }
 
 /** Returns the terse caption of the advanced view, which names each tracker and its epoch. */
@@ -124,7 +157,7 @@ function StoryProgress({ stage, loaded: { run }, step }: StepProps): JSX.Element
           <i key={i} class={i === at ? "on" : i < at ? "past" : ""} />
         ))}
       </span>
-      <Phrase text={capitalizeSentences(run.name) + variant} />
+      <Phrase text={printable(run.name) + variant} />
     </p>
   );
 }
@@ -200,17 +233,19 @@ function StepButtons({ stage, loaded: { run }, step }: StepProps): JSX.Element {
  * one button at first, and three more once a fault has occurred.
  */
 function SuggestedFaults(
-  { stage, loaded: { history }, t }: {
+  { stage, loaded, t }: {
     readonly stage: PageState;
     readonly loaded: LoadedRun;
     readonly t: number;
   },
 ): JSX.Element {
-  const { can } = stage.source;
+  const [{ can }, { history }] = [stage.source, loaded];
   const refusal = can.refusal("crash");
   if (refusal !== undefined) return <p class="dim">{refusal}.</p>;
   const [leader] = leadersAt(history, t);
   const tracker = history.peers[leader?.peer ?? -1];
+  // A scenario names the role, so that the fault also hits the tracker with other seeds.
+  const target = can.back ? "tracker" : tracker!;
   const lasting = history.faults.at(t);
   const sleeper = lasting.find(({ verb }) => verb === "pause")?.peers[0];
   const { sides, blocked } = partitionAt(history, t);
@@ -221,35 +256,39 @@ function SuggestedFaults(
       return [`Resume ${history.peers[sleeper]}`, () => stage.resumePeer(sleeper)];
     }
     if (tracker !== undefined) {
-      return [`Crash ${tracker}`, () => stage.injectOffer(FAULT_OFFERS.crash[0]!, [tracker])];
+      return [`Crash ${tracker}`, () => stage.injectOffer(FAULT_OFFERS.crash[0]!, [target])];
     }
     if (lasting.length > 0) return ["Heal all faults", () => stage.injectOffer(HEAL)];
+    const down = listDownPeers(loaded, t);
+    if (down.length > 0) {
+      return ["Restart the peers", () => stage.injectOffer(FAULT_OFFERS.restart[0]!, down)];
+    }
     return ["Continue", () => stage.player.seekToEvent(1)];
   };
   const [name, act] = chooseAction();
   const soft = (name: string, act: () => void): JSX.Element => (
-    <button type="button" class="soft" onClick={act}>{name}</button>
+    <button type="button" class="soft" data-fault onClick={act}>{name}</button>
   );
   const count = history.peers.length;
-  // Returns the indexes of the largest possible minority of peers that includes the tracker. The
+  // Returns the largest possible minority of peers that includes the tracker. The
   // group consists of the tracker and the peers just before it in the list.
-  const listMinorityWithTracker = (): number[] =>
+  const listMinorityWithTracker = (): (number | string)[] =>
     Array.from(
       { length: Math.max(1, (count - 1) >> 1) },
-      (_, i) => (leader!.peer + count - i) % count,
+      (_, i) => i === 0 ? target : (leader!.peer + count - i) % count,
     );
   return (
     <>
-      <button key="main" type="button" class="big" onClick={act}>
+      <button key="main" type="button" class="big" data-fault onClick={act}>
         <Phrase text={printable(name)} />
       </button>
       {history.faults.all.some(({ from }) => from <= t) && (
         <div key="faults" class="more">
           {tracker !== undefined && !isCut && (
             <>
-              {soft("Pause", () => stage.injectOffer(FAULT_OFFERS.pause[0]!, [tracker]))}
+              {soft("Pause", () => stage.injectOffer(FAULT_OFFERS.pause[0]!, [target]))}
               {count > 1 && soft("Partition", () => stage.partition(listMinorityWithTracker()))}
-              {soft("Drop messages", () => stage.injectOffer(FAULT_OFFERS.link[0]!, [tracker]))}
+              {soft("Drop messages", () => stage.injectOffer(FAULT_OFFERS.link[0]!, [target]))}
             </>
           )}
           {listManualFaults(history).length > 0 && (
@@ -257,7 +296,15 @@ function SuggestedFaults(
               <button type="button" class="plain" onClick={() => stage.switchView("pair")}>
                 Before and after
               </button>
-              <button type="button" class="plain" onClick={() => stage.undo()}>Undo</button>
+              {stage.undoStack.value.length > 0 && (
+                <button
+                  type="button"
+                  class="plain"
+                  onClick={() => stage.undo()}
+                >
+                  Undo
+                </button>
+              )}
             </p>
           )}
         </div>

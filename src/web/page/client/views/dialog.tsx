@@ -66,9 +66,9 @@ async function createShareText(
   if (site !== undefined && link.length <= MAX_LINK_LENGTH) {
     return { text: link, isLink: true, why: "It opens this run at the current time." };
   }
-  const { text, seed } = location.spec;
+  const text = await stage.exportScenario();
   return {
-    text: `# Save this as shared.yaml, then: npx troupe play shared.yaml --seed ${seed}\n${text}`,
+    text: `# Save this as shared.yaml, then: npx troupe play shared.yaml\n${text}`,
     isLink: false,
     why: site === undefined
       ? "This page is local, so other people cannot open a link to it. To share links, host a page created with troupe play --site URL."

@@ -3,15 +3,22 @@
 import { useComputed } from "@preact/signals";
 import type { JSX } from "preact";
 import { printable } from "../../../../actors/util/text.ts";
+import { highestIn } from "../../../../p2p/cluster/events/view.ts";
 import {
   FAULT_GROUPS,
   FAULT_ROWS,
   FAULT_VERBS,
   type FaultVerb,
 } from "../../../../p2p/cluster/faults/fault_table.ts";
+import { listPeers } from "../../../../p2p/cluster/voters/voter_outlook.ts";
 import { FAULT_OFFERS, type FaultOffer, HEAL } from "../../fault_offers.ts";
-import { listPeers, nameTarget } from "../../fault_targets.ts";
-import { Phrase } from "../phrase.tsx";
+import {
+  listPresentTargets,
+  listTargetsAt,
+  nameTarget,
+  type TargetPeer,
+} from "../../fault_targets.ts";
+import { Phrase, Problem } from "../phrase.tsx";
 import type { FaultDuration, PageState } from "../state/page_state.ts";
 
 /** The default target of most buttons. A button with another default target names it. */
@@ -38,10 +45,20 @@ export function FaultBar({ stage }: { readonly stage: PageState }): JSX.Element 
         <FaultButton stage={stage} offer={HEAL} />
         {scenarios !== undefined && (
           <>
-            <button type="button" title="undo the last change (z)" onClick={() => stage.undo()}>
+            <button
+              type="button"
+              title="undo the last change (z)"
+              disabled={stage.undoStack.value.length === 0}
+              onClick={() => stage.undo()}
+            >
               undo
             </button>
-            <button type="button" title="redo the last change (y)" onClick={() => stage.redo()}>
+            <button
+              type="button"
+              title="redo the last change (y)"
+              disabled={stage.redoStack.value.length === 0}
+              onClick={() => stage.redo()}
+            >
               redo
             </button>
           </>
@@ -54,6 +71,8 @@ export function FaultBar({ stage }: { readonly stage: PageState }): JSX.Element 
         >
           <Phrase text={isExpanded ? "Fewer faults" : "More faults"} />
         </button>
+        <Learners stage={stage} />
+        <Problem text={stage.player.faultProblem.value} />
       </div>
       {isExpanded && FAULT_GROUPS.map((group) => (
         <div key={group}>
@@ -66,30 +85,54 @@ export function FaultBar({ stage }: { readonly stage: PageState }): JSX.Element 
 }
 
 /**
- * Returns the peers that a fault with the default target `who` would affect if the user injected it
- * now. The component re-renders only if the result changes, rather than on every frame.
+ * Describes the peers that a fault would meet if the user injected it now. The component re-renders
+ * only if the result changes, rather than on every frame.
  */
-function useTargetName({ player, source }: PageState, who: string): string | undefined {
+function useTargets<T>(
+  { player, source }: PageState,
+  describe: (peers: readonly TargetPeer[]) => T,
+): T | undefined {
   return useComputed(() => {
-    const history = player.loaded.value?.history;
     // A running cluster injects a fault in the present, even while the page shows the past.
-    const t = source.can.back ? Math.max(0, player.t.value) : Infinity;
-    return history && nameTarget(who, history, t);
+    const { present } = source;
+    if (present !== undefined) return present.value && describe(listPresentTargets(present.value));
+    const history = player.loaded.value?.history;
+    return history && describe(listTargetsAt(history, player.t.value));
   }).value;
 }
 
 function Target({ stage }: { readonly stage: PageState }): JSX.Element {
-  const tracker = useTargetName(stage, USUAL_TARGET);
+  const tracker = useTargets(stage, (peers) => nameTarget(USUAL_TARGET, peers));
+  const role = useTargets(stage, (peers) => {
+    const found = highestIn(USUAL_TARGET, peers);
+    if (found === undefined) return ", with no tracker. Select peers.";
+    return `, the ${found.isPaused ? "paused " : ""}tracker. Or select peers.`;
+  });
   const selected = listPeers(stage.selectedPeers.value);
-  let hint = ", the tracker. Or select peers.";
-  if (selected !== undefined) hint = ", as selected.";
-  else if (tracker === undefined) hint = ", with no tracker. Select peers.";
-  const name = printable(selected ?? tracker ?? "none");
+  const hint = selected === "" ? role ?? "." : ", as selected.";
+  const name = printable(selected || tracker || (role === undefined ? "unknown" : "none"));
   // The key replaces the sentence as a whole. See Phrase.
   return (
     <p key={name + hint} class="target">
       Target: <b>{name}</b>
       {hint}
+    </p>
+  );
+}
+
+/** A wipe, a torn write and the removal of a voter leave a learner, which is not an ongoing fault. */
+function Learners({ stage }: { readonly stage: PageState }): JSX.Element | null {
+  const ids = useTargets(
+    stage,
+    (peers) => peers.flatMap(({ id, role }) => role === "learner" ? id : []).join(),
+  );
+  if (!ids) return null;
+  const learners = ids.split(",");
+  const addVoters = (): void => stage.injectOffer(FAULT_OFFERS.addVoter[0]!, learners);
+  return (
+    <p key={ids}>
+      {printable(listPeers(learners))} cannot vote, even after heal.{" "}
+      <button type="button" data-fault onClick={addVoters}>add to the voters</button>
     </p>
   );
 }
@@ -107,6 +150,7 @@ function FaultButton(
   return (
     <button
       type="button"
+      data-fault
       disabled={refusal !== undefined}
       title={refusal ?? `${about}${key === undefined ? "" : ` (${key})`}`}
       onClick={() => stage.injectOffer(offer)}
@@ -120,7 +164,7 @@ function FaultButton(
 function OwnTarget(
   { stage, who }: { readonly stage: PageState; readonly who: string },
 ): JSX.Element {
-  const name = printable(useTargetName(stage, who) ?? "no peer");
+  const name = printable(useTargets(stage, (peers) => nameTarget(who, peers)) || "no peer");
   return <small key={name}>{` (${name})`}</small>;
 }
 

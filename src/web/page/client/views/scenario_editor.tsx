@@ -2,9 +2,10 @@
 
 import { useSignalEffect } from "@preact/signals";
 import type { JSX } from "preact";
-import { useRef } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
+import { MAX_SEED, parseInteger } from "../../../../actors/util/integers.ts";
 import type { ScenarioControls } from "../../source.ts";
-import { Phrase } from "../phrase.tsx";
+import { Phrase, Problem } from "../phrase.tsx";
 import { SavedRunSource } from "../state/simulated_source.ts";
 import type { PageState } from "../state/page_state.ts";
 import { copyToClipboard, saveAsFile } from "../export_data.ts";
@@ -45,14 +46,17 @@ export function ScenarioEditor(
         {!onlyReplay && <SeedControls stage={stage} scenarios={scenarios} />}
         <button
           type="button"
-          onClick={() =>
-            void copyToClipboard(scenarios.spec.text).then((done) =>
-              done || field.current?.select()
-            )}
+          onClick={async () =>
+            await copyToClipboard(await stage.exportScenario()) || field.current?.select()}
         >
           copy
         </button>
-        <button type="button" onClick={() => saveAsFile("scenario.yaml", text)}>save</button>
+        <button
+          type="button"
+          onClick={async () => saveAsFile("scenario.yaml", await stage.exportScenario())}
+        >
+          save
+        </button>
         <button
           type="button"
           title="save the events of this run as newline-delimited JSON"
@@ -71,6 +75,7 @@ export function ScenarioEditor(
           </label>
         )}
       </div>
+      <Problem text={stage.player.problems.value.join("\n")} />
       <textarea
         ref={field}
         aria-label="scenario source (YAML)"
@@ -96,6 +101,15 @@ function SeedControls(
   { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
 ): JSX.Element {
   const { seed } = stage.spec.value!;
+  const [problem, setProblem] = useState("");
+  const play = (text: string): void => {
+    try {
+      stage.play({ ...scenarios.spec, seed: String(parseInteger(text, 0, MAX_SEED)) });
+      setProblem("");
+    } catch (error) {
+      setProblem(`Invalid seed. ${(error as RangeError).message}`);
+    }
+  };
   return (
     <>
       <label>
@@ -104,18 +118,12 @@ function SeedControls(
           type="number"
           min="0"
           value={seed}
-          onChange={(event) =>
-            event.currentTarget.validity.valid && event.currentTarget.value !== "" &&
-            stage.play({ ...scenarios.spec, seed: event.currentTarget.value })}
+          onChange={(event) => play(event.currentTarget.value)}
         />
       </label>
-      <button
-        type="button"
-        onClick={() => stage.play({ ...scenarios.spec, seed: String(Number(seed) + 1) })}
-      >
-        next
-      </button>
+      <button type="button" onClick={() => play(String(Number(seed) + 1))}>next</button>
       <button type="button" onClick={() => stage.dialog.value = "seeds"}>200 seeds</button>
+      <Problem text={problem} />
     </>
   );
 }
