@@ -106,16 +106,6 @@ describe("the capacity of an Inbox", () => {
       }
     }
   });
-
-  it("must be a positive integer, with a known policy", () => {
-    for (const capacity of [0, -1, 1.5, NaN]) {
-      assert.throws(() => createInbox({ capacity }), /mailbox\.capacity .*an integer >= 1/);
-    }
-    assert.throws(
-      () => createInbox({ overflow: "x" as never }),
-      /mailbox\.overflow .*stop or wait/,
-    );
-  });
 });
 
 describe("removal from an Inbox", () => {

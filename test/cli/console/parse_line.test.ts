@@ -125,9 +125,7 @@ describe("complete()", () => {
   });
 });
 
-test("a duration without a unit means milliseconds, but the command line rejects a single digit", () => {
-  const words = ["tracker", "for", "5"];
-  assert.equal(parseCrashArguments(words).forMs, 5);
-  assert.throws(() => parseCrashArguments(words, "needed"), { code: "usage" });
-  assert.equal(parseCrashArguments(["tracker", "for", "50"], "needed").forMs, 50);
+test("a duration without a unit means milliseconds, but a single digit is rejected", () => {
+  assert.throws(() => parseCrashArguments(["tracker", "for", "5"]), { code: "usage" });
+  assert.equal(parseCrashArguments(["tracker", "for", "50"]).forMs, 50);
 });

@@ -21,8 +21,6 @@ async function run(seed: number): Promise<string[]> {
   const violations: string[] = [];
   const live = new Map<string, ActorContext>();
   const lastStarted = new Map<string, number>();
-  const lastAsked = new Map<string, number>();
-  const sentDuringStop = new Set<string>();
   const unsettled = new Set<string>();
   let isRouterStopping = false;
 
@@ -52,12 +50,8 @@ async function run(seed: number): Promise<string[]> {
       },
     };
     return Object.fromEntries(METHODS.map((method, n) => [method, () => {
-      const isAsk = unsettled.has(method);
-      // Known issue: a tell can overtake an ask while a supervisor restarts all keys.
-      const predecessors = isAsk && sentDuringStop.has(method) ? lastAsked : lastStarted;
-      if (n <= (predecessors.get(key) ?? -1)) violations.push(`${method} was overtaken`);
+      if (n <= (lastStarted.get(key) ?? -1)) violations.push(`${method} was overtaken`);
       lastStarted.set(key, n);
-      if (isAsk) lastAsked.set(key, n);
       record(method, "started");
       return kinds[KINDS[n % KINDS.length]]();
     }]));
@@ -76,7 +70,6 @@ async function run(seed: number): Promise<string[]> {
     send(method: string): number {
       const ref = ctx.registry.via(keys, String(Math.floor(ctx.random.next() ** 2 * 5)));
       outcomes.set(method, []);
-      if (isRouterStopping) sentDuringStop.add(method);
       if (ctx.random.next() < 0.5) ref.tell[method]();
       else {
         unsettled.add(method);

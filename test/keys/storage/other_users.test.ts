@@ -73,11 +73,12 @@ for (const [name, createStorage] of Object.entries(STORAGES)) {
       "alarm: context",
       "done: context",
       "init: context",
+      "interleaving: ask",
       "job: context",
       "outliving promise: tell",
       "sent: context",
     ]);
-    assert.equal(listPlaces("own").length, 9);
+    assert.equal(listPlaces("own").length, 8);
   });
 }
 

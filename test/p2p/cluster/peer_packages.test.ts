@@ -10,7 +10,7 @@ function packagesOf(entry: URL): Set<string> {
     const source = readFileSync(new URL(module), "utf8");
     for (const [, name] of source.matchAll(/^(?:import|export) (?!type )[^;]*?from "(.+)";$/gm)) {
       if (name.startsWith(".")) modules.add(new URL(name, module).href);
-      else if (!name.startsWith("node:")) packages.add(name);
+      else if (!name.startsWith("node:")) packages.add(/^(@.+?\/)?[^/]+/.exec(name)[0]);
     }
   }
   return packages;
