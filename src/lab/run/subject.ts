@@ -27,6 +27,8 @@ export interface Findings {
   readonly stats: RunStats;
   /** A sentence for each fault that was injected, but could not act. */
   readonly idleFaults?: readonly string[];
+  /** Whether a violated invariant ended the run, so that its later faults could not fire. */
+  readonly isCutShort?: boolean;
   /** The milliseconds for which the main thread of a live cluster could not run. */
   readonly stalledMs?: number;
 }
@@ -35,7 +37,7 @@ export interface Findings {
 export interface Subject extends FaultInjector, AsyncDisposable {
   /** The system's clock, which is real on threads and virtual in simulation. */
   readonly time: Omit<ClusterTime, "sleep">;
-  /** Resolves if the system shuts down by itself, which ends the run early. */
+  /** Resolves if the system shuts down by itself or violates an invariant, which ends the run early. */
   readonly halted?: Promise<void>;
   /** Returns the reason why `verb` is not supported, or `undefined` if it is. */
   refusal(verb: FaultVerb): string | undefined;

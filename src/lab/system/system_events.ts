@@ -1,7 +1,8 @@
-// Prepares the events of a user's system for triggers and for the trace.
+// Prepares the events of a user's system for listeners, triggers and the trace.
 
 import type { ExitReason, NodeId, SystemEvent } from "../../actors/mod.ts";
 import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
+import type { ActorSystem } from "../../actors/runtime/mod.ts";
 import { formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
 import { isError } from "../../actors/util/is_error.ts";
 
@@ -17,14 +18,28 @@ export function nameEvents(emit: (event: SystemEvent) => void): (event: SystemEv
     if (kind === "actor.started" && name !== undefined) running.set(name, node);
     if (kind === "actor.exited" && name !== undefined) running.delete(name);
     const fields = Object.entries(event.data).map(([key, value]) => [key, toJson(key, value)]);
-    const data = { ...(name !== undefined && { actor: name }), ...Object.fromEntries(fields) };
-    emit({ ...event, data });
+    emit(addActorName({ ...event, data: Object.fromEntries(fields) }));
     if (kind !== "node.down") return;
     for (const [name, home] of [...running]) {
       if (home === node) listener({ ...event, kind: "actor.exited", name });
     }
   };
   return listener;
+}
+
+/** Makes the listeners of `system` find the actor's name in `data.actor`, as triggers do. */
+export function nameEventsForListeners(system: ActorSystem): void {
+  type On = (kind: string, listener: (event: SystemEvent) => void, options?: object) => Disposable;
+  const on = system.on.bind(system) as On;
+  const onNamed: On = (kind, listener, options) =>
+    // `on` reports a listener that is not a function.
+    on(kind, typeof listener === "function" ? (e) => listener(addActorName(e)) : listener, options);
+  Object.assign(system, { on: onNamed });
+}
+
+function addActorName(event: SystemEvent): SystemEvent {
+  const { name, data } = event;
+  return name === undefined ? event : { ...event, data: { actor: name, ...data } };
 }
 
 /** Actors can emit any value, but a trace holds only JSON. */

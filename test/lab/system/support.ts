@@ -1,14 +1,31 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../../src/actor.ts";
-import { parseScenario, type RunResult, type Schedule } from "../../../src/lab.ts";
+import {
+  parseScenario,
+  type RunResult,
+  runSchedule,
+  type Schedule,
+  type TraceLine,
+} from "../../../src/lab.ts";
 
-const STORE = fileURLToPath(moduleUrl("./store.ts", import.meta.url));
+/** Parses a scenario for a module in this folder. `text` starts at line 3 of the file. */
+export async function parse(text: string, module: string = "./store.ts"): Promise<Schedule> {
+  const path = fileURLToPath(moduleUrl(module, import.meta.url));
+  const file = `scenario: store\nsystem: ${JSON.stringify(path)}\n${text}`;
+  return (await parseScenario(file, { folder: dirname(path) })).schedule;
+}
 
-/** Parses a scenario for the store. `text` starts at line 3 of the file. */
-export async function parse(text: string): Promise<Schedule> {
-  const file = `scenario: store\nsystem: ${JSON.stringify(STORE)}\n${text}`;
-  return (await parseScenario(file, { folder: dirname(STORE) })).schedule;
+/** Runs a scenario for a module in this folder with seed 1, and keeps its trace. */
+export async function runSystem(
+  module: string,
+  text: string,
+  mode: RunResult["mode"] = "sim",
+): Promise<RunResult & { schedule: Schedule; lines: TraceLine[] }> {
+  const schedule = await parse(text, module);
+  const lines: TraceLine[] = [];
+  const onLine = (line: TraceLine): void => void lines.push(line);
+  return { schedule, lines, ...await runSchedule(schedule, { seed: 1, mode, onLine }) };
 }
 
 export function verdictsOf({ checks }: RunResult): Record<string, string> {
