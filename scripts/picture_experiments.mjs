@@ -22,9 +22,11 @@ const { shapeOf, tasksOf } = await import(
 );
 const GUIDES = [
   "docs/how-to/run_an_experiment.md",
-  "docs/how-to/find_the_bottleneck.md",
-  "docs/how-to/choose_timers.md",
-  "docs/how-to/change_the_rules.md",
+  "examples/swarms/README.md",
+  "examples/elections/README.md",
+  "examples/load/README.md",
+  "examples/timers/README.md",
+  "examples/policies/README.md",
 ];
 const selection = process.argv.slice(2);
 const troupe = `"${process.execPath}" "${join(root, "dist/src/cli/main.js")}"`;
@@ -60,7 +62,7 @@ function updateGuide(path) {
     if (chart === undefined) continue;
     guide = guide.replace(task.prints.join("\n"), () => findTable(output, task.prints));
     const [section] = guide.slice(guide.indexOf(task.command)).split("\n## ");
-    const [, picture] = /\(\.\.\/(pictures\/\w+\.svg)\)/.exec(section) ?? [];
+    const [, picture] = /\/(pictures\/\w+\.svg)\)/.exec(section) ?? [];
     if (picture) copyFileSync(join(folder, chart), join(root, "docs", picture));
   }
   writeFileSync(path, guide);

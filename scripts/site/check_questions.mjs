@@ -18,7 +18,7 @@ const MAX_RANK = 5;
  */
 function nameOf({ to, head, page }) {
   const name = to.replace("manual/index", "README")
-    .replace(/^manual\/documents\/docs_(how-to_)?|\.html/g, "");
+    .replace(/^manual\/documents\/(docs_(how-to|reference|internals)_)?|\.html/g, "");
   return head === page ? name.replace(/#.*/, "") : name;
 }
 

@@ -29,6 +29,7 @@ function linesOf(text: string, program: string): string[][] {
 async function prepare(folder: string, text: string): Promise<void> {
   const examples = fileURLToPath(new URL("examples", ROOT));
   await cp(examples, join(folder, "examples"), { recursive: true });
+  await cp(join(examples, "timers", "timers.yaml"), join(folder, "timers.yaml"));
   await mkdir(join(folder, "folders"));
   const [, scenario] = /^```yaml\n([\s\S]*?)^```$/m.exec(text) ?? [];
   const [, name] = /Save\s+this\s+as\s+`(\S+)`/.exec(text) ?? [];
@@ -63,13 +64,13 @@ async function patient(file: string): Promise<void> {
 }
 
 const howTo = (await readdir(new URL("docs/how-to", ROOT))).map((name) => `docs/how-to/${name}`);
-for (const page of ["README.md", ...howTo.sort()]) {
+for (const page of ["README.md", ...howTo.sort(), "examples/timers/README.md"]) {
   const text = await read(page);
   const commands = linesOf(text, "npx troupe");
   // These tutorials have their own tests, which save the tutorials' files first.
   if (
     commands.length === 0 ||
-    /change_the_rules|find_a_race|find_the_bottleneck|run_a_large_sweep|run_an_experiment|test_your_own_protocol|test_your_supervision_tree/
+    /find_a_race|run_a_large_sweep|run_an_experiment|test_your_own_protocol|test_your_supervision_tree/
       .test(page)
   ) continue;
   test(

@@ -8,7 +8,7 @@ import { programsOf } from "./programs.ts";
 import { ROOT } from "./troupe.ts";
 
 async function importRecipe() {
-  const page = await readFile(new URL("docs/how-to/queues.md", ROOT), "utf8");
+  const page = await readFile(new URL("examples/queues/README.md", ROOT), "utf8");
   const [source] = programsOf("", page).flatMap(({ files }) => files.get("crawls.ts") ?? []);
   const code = ts.transpile(source, { target: ts.ScriptTarget.ES2022 })
     .replace('"troupe"', JSON.stringify(moduleUrl("../../src/mod.ts", import.meta.url)));

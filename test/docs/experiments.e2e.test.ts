@@ -35,7 +35,7 @@ async function runGuide(page: string, taskCount: number): Promise<void> {
   await mkdir(join(dir.path, "node_modules"));
   await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
   await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
-  const tasks = tasksOf(await read(`docs/how-to/${page}.md`));
+  const tasks = tasksOf(await read(page));
   assert.equal(tasks.length, taskCount);
   for (const task of tasks) {
     if ("file" in task) {
@@ -65,20 +65,20 @@ async function runGuide(page: string, taskCount: number): Promise<void> {
 
 for (
   const [page, taskCount] of Object.entries({
-    run_an_experiment: 19,
-    change_the_rules: 8,
-    find_the_bottleneck: 2,
+    "docs/how-to/run_an_experiment.md": 4,
+    "examples/swarms/README.md": 6,
+    "examples/elections/README.md": 9,
+    "examples/policies/README.md": 8,
+    "examples/load/README.md": 2,
   })
 ) {
-  test(`each command of ${page}.md prints its columns, with a figure in every row`, {
+  test(`each command of ${page} prints its columns, with a figure in every row`, {
     skip: NEEDS_BASH || ON_DENO,
   }, () => runGuide(page, taskCount));
 }
 
-test("change_the_rules.md shows the policies that its commands run", async () => {
-  const shown = tasksOf(await read("docs/how-to/change_the_rules.md")).filter((task) =>
-    "file" in task
-  );
+test("the README of the policies shows the modules that its commands run", async () => {
+  const shown = tasksOf(await read("examples/policies/README.md")).filter((task) => "file" in task);
   assert.equal(shown.length, 3);
   for (const { file, text } of shown) {
     assert.equal(text, `// ${file}\n${await read(`examples/policies/${file}`)}`);

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { readdir, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { loadCommands } from "../../src/cli/commands/command_table.ts";
 import { makeProgram } from "../../src/cli/program.ts";
 import { processIo } from "../../src/cli/process_io.ts";
+import { PAGES } from "./pages.ts";
 import { ROOT } from "./troupe.ts";
 
 const program = makeProgram(
@@ -30,17 +31,7 @@ function wrongWith(line: string): string | undefined {
   return words.find((word) => /^--?[a-z]/.test(word) && !known.includes(word.split("=")[0]!));
 }
 
-const FOLDERS = ["docs/", "docs/how-to/", "docs/reference/", "docs/internals/"];
-
-async function pages(): Promise<string[]> {
-  const below = await Promise.all(FOLDERS.map(async (folder) => {
-    const names = await readdir(new URL(folder, ROOT));
-    return names.filter((name) => name.endsWith(".md")).map((name) => folder + name);
-  }));
-  return ["README.md", ...below.flat()];
-}
-
-for (const page of await pages()) {
+for (const page of PAGES) {
   test(`the troupe commands and npm scripts that ${page} mentions exist`, async () => {
     const text = await readFile(new URL(page, ROOT), "utf8");
     const { scripts } = JSON.parse(await readFile(new URL("package.json", ROOT), "utf8"));

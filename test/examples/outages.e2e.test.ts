@@ -11,7 +11,7 @@ import { RunHistory } from "../../src/web/page/history/history.ts";
 let root = dirname(fileURLToPath(import.meta.url));
 while (!existsSync(join(root, "package.json"))) root = dirname(root);
 const folder = join(root, "examples", "outages");
-const manual = readFileSync(join(root, "docs", "reference", "outages.md"), "utf8");
+const manual = readFileSync(join(folder, "README.md"), "utf8");
 
 /**
  * Runs `schedule`, sees that all of its notes are said in their order, and gives the checks that
@@ -31,7 +31,7 @@ async function amiss(schedule: Schedule, seed: number): Promise<string[]> {
     .map(({ check, verdict }) => `${check.split(" ")[0]} ${verdict}`);
 }
 
-for (const name of readdirSync(folder)) {
+for (const name of readdirSync(folder).filter((name) => name.endsWith(".yaml"))) {
   test(`${name} fails without its rule and passes with it`, async () => {
     const { schedule, without, after, runs, warnings } = await readScenario(join(folder, name));
     assert.deepEqual(warnings, []);

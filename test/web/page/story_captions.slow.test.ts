@@ -14,7 +14,7 @@ while (!existsSync(join(root, "package.json"))) root = dirname(root);
 test(`the captions of every story are true with seeds 1 to ${SEEDS}`, async (t) => {
   const applied = new Set<string>();
   for (const folder of ["experiments", "outages"].map((name) => join(root, "examples", name))) {
-    for (const name of readdirSync(folder)) {
+    for (const name of readdirSync(folder).filter((name) => name.endsWith(".yaml"))) {
       await t.test(name, async () => {
         const text = readFileSync(join(folder, name), "utf8");
         for (const without of /^without:/m.test(text) ? [true, false] : [false]) {
