@@ -64,7 +64,8 @@ async function patient(file: string): Promise<void> {
 }
 
 const howTo = (await readdir(new URL("docs/how-to", ROOT))).map((name) => `docs/how-to/${name}`);
-for (const page of ["README.md", ...howTo.sort(), "examples/timers/README.md"]) {
+const recipes = ["experiments", "timers"].map((name) => `examples/${name}/README.md`);
+for (const page of ["README.md", ...howTo.sort(), ...recipes]) {
   const text = await read(page);
   const commands = linesOf(text, "npx troupe");
   // These tutorials have their own tests, which save the tutorials' files first.
