@@ -77,16 +77,19 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   await caption.getByText("leads in epoch").waitFor();
   await press(page, "get unique_to_peer5.txt");
   await events.getByText('downloaded "unique_to_peer5.txt"').waitFor();
-  assert.equal(await files.getByRole("alert").textContent(), "");
+  assert.equal(await files.getByRole("alert").count(), 0);
 
   await crash("peer-2");
   await crash("peer-3");
   await caption.getByText("needs 3 of 5 votes, but can get at most 2").waitFor();
-  await files.getByText("Without a tracker, this list may be outdated.").waitFor();
+  await files.getByText("Without a tracker, this list may be outdated").waitFor();
   assert.doesNotMatch(await files.getByRole("table").innerText(), /peer-[123]/);
   await press(page, "get unique_to_peer4.txt");
-  await files.getByText("unique_to_peer4.txt was not downloaded, because no tracker").waitFor();
+  await rowOf("unique_to_peer4.txt").getByText("No tracker responded").waitFor();
   assert.deepEqual(await barriersOf(page), []);
+  await page.getByLabel("filter files").fill("peer5");
+  await rowOf("unique_to_peer4.txt").waitFor({ state: "detached" });
+  await page.getByLabel("filter files").fill("");
 
   await press(page, "heal");
   await caption.getByText("leads in epoch").waitFor();

@@ -134,7 +134,7 @@ test("the live page of a cluster reports a suspended cluster, whichever process 
     const { page } = opened;
     await page.getByRole("button", { name: /^peer-1, tracker/ }).waitFor();
     up.child.kill("SIGSTOP");
-    const notice = page.getByRole("alert").getByText("timed out");
+    const notice = page.getByRole("alert").getByText("does not answer");
     await notice.waitFor();
     up.child.kill("SIGCONT");
     await notice.waitFor({ state: "detached" });

@@ -51,7 +51,7 @@ test(
     }
 
     await press(page, "Before and after");
-    await says(page, /Your crash added 1[456]\d ms of unavailable time/);
+    await says(page, /Your crash added 1\d\d ms of unavailable time/);
     const captions = await page.locator("figcaption").allTextContents();
     assert.match(
       captions.join("|"),

@@ -20,7 +20,7 @@ export function usePolledResult<T>(
   params: Readonly<Record<string, unknown>>,
   changeKey?: unknown,
 ): { readonly result?: T; readonly problem?: string } {
-  const [answer, setAnswer] = useState({});
+  const [, render] = useState({});
   const latest = useMemo(() => ({}), [JSON.stringify([method, params])]);
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -31,7 +31,7 @@ export function usePolledResult<T>(
         .then((result) => ({ result }), ({ message }: Error) => ({ problem: message }));
       if (over) return;
       if (outcome !== undefined) {
-        setAnswer({ ...Object.assign(latest, { problem: undefined }, outcome) });
+        render({ ...Object.assign(latest, { problem: undefined }, outcome) });
       }
       if (outcome !== undefined && "result" in outcome && changeKey !== undefined) wait *= 2;
       timer = setTimeout(
@@ -45,5 +45,5 @@ export function usePolledResult<T>(
       clearTimeout(timer);
     };
   }, [source, latest, changeKey]);
-  return answer;
+  return latest;
 }
