@@ -16,13 +16,13 @@ async function readBlocks(page: string): Promise<string[]> {
 }
 
 const [program = "", listing = ""] = await readBlocks("docs/how-to/replicas.md");
-const [grants, repair, tables, additions] = await readBlocks("docs/reference/postgres_tables.md");
+const [grants, tables, additions] = await readBlocks("docs/reference/postgres_tables.md");
 
 test("the replicas guide's program shares a count, with only the documented grants", {
   skip: ON_DENO || needs("postgres").skip,
 }, async (t) => {
   await using database = await startDatabase("postgres");
-  await database.run(`CREATE ROLE app LOGIN; ${tables} ${additions} ${repair} ${grants}`);
+  await database.run(`CREATE ROLE app LOGIN; ${tables} ${additions} ${grants}`);
 
   async function startReplica() {
     const env = {
