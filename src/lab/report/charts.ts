@@ -44,12 +44,14 @@ export interface ShadedInterval {
 export function renderStepChart(
   series: readonly Series[],
   shades: readonly ShadedInterval[],
-  { title, end, yLabel, unit = "count", styleOf }: {
+  { title, end, yLabel, unit = "count", csvUnit = unit, styleOf }: {
     readonly title: string;
     /** End of the time axis, in milliseconds. */
     readonly end: number;
     readonly yLabel: string;
     readonly unit?: Unit;
+    /** The unit in the CSV file, such as `1/s` for a rate. Default: `unit`. */
+    readonly csvUnit?: string;
     readonly styleOf: StyleOf;
   },
 ): Panel {
@@ -74,7 +76,7 @@ export function renderStepChart(
     formatLines(
       ["series", "group", "atMs", "value", "unit"],
       series.flatMap(({ name, group = "", points }) =>
-        points.map(([t, value]) => [name, group, t, value, unit])
+        points.map(([t, value]) => [name, group, t, value, csvUnit])
       ),
     );
   const notes = areas.length > 0 ? ["Shaded areas mark faults."] : [];

@@ -22,10 +22,11 @@ export class SequenceGrid {
   readonly height: number;
   readonly #laneCount: number;
 
-  constructor(laneCount: number, rowCount: number) {
+  /** @param maxLaneWidth in pixels */
+  constructor(laneCount: number, rowCount: number, maxLaneWidth: number = MAX_LANE_WIDTH_PX) {
     this.#laneCount = laneCount;
     const share = Math.floor(TOTAL_LANES_WIDTH_PX / laneCount);
-    this.laneWidth = Math.max(MIN_LANE_WIDTH_PX, Math.min(MAX_LANE_WIDTH_PX, share));
+    this.laneWidth = Math.max(MIN_LANE_WIDTH_PX, Math.min(maxLaneWidth, share));
     this.width = laneCount * this.laneWidth;
     this.height = rowCount * ROW_HEIGHT_PX;
   }
@@ -61,14 +62,18 @@ export class SequenceGrid {
   ): Markup {
     const [x, y, half] = [this.x(from.lane), this.y(from.row), this.laneWidth / 2];
     if (to.row === undefined) {
-      // The cross is in front of the receiver's lane, and so shows who missed the message.
-      const end = this.x(to.lane) + (to.lane > from.lane ? -half : half) / 2;
-      const path = `M${x} ${y}L${end} ${y + ROW_HEIGHT_PX / 2}m-3-3l6 6m0-6l-6 6`;
-      return html`<path ${attributes} d="${path}" />`;
+      return this.drawLoss(from, { lane: to.lane, row: from.row + 0.5 }, attributes);
     }
     const curve = from.lane === to.lane ? `Q${x + half} ${y + ROW_HEIGHT_PX / 2} ` : "L";
     const path = `M${x} ${y}${curve}${this.x(to.lane)} ${this.y(to.row)}`;
     return html`<path ${attributes} d="${path}" marker-end="url(#head)" />`;
+  }
+
+  /** Draws a message that was lost at `to`, as an arrow that ends in a cross before that lane. */
+  drawLoss(from: Cell, to: Cell, attributes?: HtmlChild): Markup {
+    const end = this.x(to.lane) + (to.lane > from.lane ? -1 : 1) * this.laneWidth / 4;
+    const path = `M${this.x(from.lane)} ${this.y(from.row)}L${end} ${this.y(to.row)}`;
+    return html`<path ${attributes} d="${path}m-3-3l6 6m0-6l-6 6" />`;
   }
 
   drawDot({ lane, row }: Cell, attributes?: HtmlChild): Markup {

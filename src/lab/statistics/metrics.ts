@@ -241,11 +241,15 @@ export const METRICS: readonly Metric[] = [
   ),
 ];
 
-/** Returns the measurements that any of `runs` recorded, including each kind of message. */
+/**
+ * Returns the measurements that any of `runs` recorded, including each kind of message and each
+ * method of a system.
+ */
 export function listRecorded(runs: readonly MeasuredRun[]): RecordedUnits {
   const units = new Map<string, Unit>();
   for (const { stats } of runs) {
-    for (const kind of Object.keys(stats.messages)) units.set(MESSAGES_PREFIX + kind, "count");
+    const kinds = [...Object.keys(stats.messages), ...stats.system?.uncalledMethods ?? []];
+    for (const kind of kinds) units.set(MESSAGES_PREFIX + kind, "count");
     for (const [name, { unit }] of Object.entries(stats.samples ?? {})) units.set(name, unit);
   }
   return units;

@@ -9,8 +9,13 @@ import { isError } from "../../actors/util/is_error.ts";
 /**
  * Returns a listener that passes events on to `emit` with the actor's name in `data.actor`. The
  * exit of a thread also produces an `actor.exited` event for each named actor in that thread.
+ *
+ * @param describe formats the error with which an actor exited, for `data.error`
  */
-export function nameEvents(emit: (event: SystemEvent) => void): (event: SystemEvent) => void {
+export function nameEvents(
+  emit: (event: SystemEvent) => void,
+  describe: (error: Error) => string,
+): (event: SystemEvent) => void {
   const running = new Map<string, NodeId>();
   const listener = (event: SystemEvent): void => {
     const { kind, name, node } = event;
@@ -18,6 +23,8 @@ export function nameEvents(emit: (event: SystemEvent) => void): (event: SystemEv
     if (kind === "actor.started" && name !== undefined) running.set(name, node);
     if (kind === "actor.exited" && name !== undefined) running.delete(name);
     const fields = Object.entries(event.data).map(([key, value]) => [key, toJson(key, value)]);
+    const error = kind === "actor.exited" ? findError(event.data["reason"]) : undefined;
+    if (error !== undefined) fields.push(["error", describe(error)]);
     emit(addActorName({ ...event, data: Object.fromEntries(fields) }));
     if (kind !== "node.down") return;
     for (const [name, home] of [...running]) {
@@ -42,12 +49,18 @@ function addActorName(event: SystemEvent): SystemEvent {
   return name === undefined ? event : { ...event, data: { actor: name, ...data } };
 }
 
+function findError(reason: unknown): Error | undefined {
+  const { error, cause } = Object(reason) as Partial<Record<string, unknown>>;
+  const why = error ?? cause;
+  return isError(why) ? why : undefined;
+}
+
 /** Actors can emit any value, but a trace holds only JSON. */
 function toJson(key: string, value: unknown): unknown {
-  const { kind, error, cause } = Object(value) as Partial<Record<string, unknown>>;
+  const { kind } = Object(value) as Partial<Record<string, unknown>>;
   if (key === "reason" && typeof kind === "string") {
-    const why = error ?? cause;
-    return isError(why) ? `${kind as ExitReason["kind"]}: ${why.message}` : kind;
+    const why = findError(value);
+    return why ? `${kind as ExitReason["kind"]}: ${why.message}` : kind;
   }
   if (isError(value)) return value.message;
   try {

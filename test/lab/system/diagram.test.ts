@@ -5,6 +5,8 @@ import { moduleUrl } from "../../../src/actor.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { renderSystemRun } from "../../../src/lab/report/system_run.ts";
 import type { TracedRun } from "../../../src/lab/report/trace_digest.ts";
+import { findSeedToInspect } from "../../../src/lab/run_folder/seed_to_inspect.ts";
+import { summarise } from "../../../src/lab/statistics/mod.ts";
 import { costly } from "../../support/costly.ts";
 
 const SYSTEM = JSON.stringify(fileURLToPath(moduleUrl("./ticker.ts", import.meta.url)));
@@ -20,6 +22,17 @@ until: ${until}ms\n${more}`,
   const onLine = (line: TraceLine) => void lines.push(line);
   const result = await runSchedule(schedule, { seed: 1, mode: "sim", onLine });
   return { lines, result, page: render({ result, lines }, until) };
+}
+
+async function runRelay(text: string, seed = 1) {
+  const system = JSON.stringify(fileURLToPath(moduleUrl("./relay.ts", import.meta.url)));
+  const { schedule } = await parseScenario(`scenario: s\nsystem: ${system}\nuntil: 2s\n${text}`, {
+    folder: ".",
+  });
+  const lines: TraceLine[] = [];
+  const onLine = (line: TraceLine) => void lines.push(line);
+  const result = await runSchedule(schedule, { seed, mode: "sim", onLine });
+  return { schedule, result, page: render({ result, lines }) };
 }
 
 function render(run: Omit<TracedRun, "why">, until?: number): string {
@@ -101,13 +114,68 @@ test("a message of a crashed actor is shown with its time of sending", async () 
   assert.equal(130 + Number(bar.exec(page)![1]), Number(crash.exec(page)![1]));
 });
 
+test("a message that a crash destroys is lost at the time of the crash", async () => {
+  const { page } = await run("{ at: 140ms, do: crash, who: b, for: 100ms }");
+  assert.match(sectionOf(page, "history"), /0\.140 s<.*\s*<td>a<.*\s*.*take\(2\) \(message lost/);
+  assert.doesNotMatch(page, /not yet delivered|-0\.000/);
+  const [, lossY] = /L[\d.]+ ([\d.]+)m-3-3/.exec(page)!;
+  const [, crashY] = /class="step-crash"[^>]*>\s*<path d="M[\d.]+ ([\d.]+)l/.exec(page)!;
+  assert.equal(Number(lossY), Number(crashY) + 6);
+});
+
+test("the diagram of a long run shows each of a few faults", async () => {
+  const faults = [1, 5, 9].map((s) => `{ at: ${s}s, do: pause, who: b, for: ${s}0ms }`);
+  const { page } = await run(faults.join(", "), 100);
+  assert.equal(listRows(page).filter((row) => row.startsWith("pause b")).length, 6);
+  assert.match(page, /Omitted: .*steps at the dashed lines/);
+});
+
+test("the diagram keeps the order of one method's sends and events on a reordering link", async () => {
+  const { page } = await runRelay("faults: [{ at: 0s, do: link, who: a, to: b, reorder: 50% }]");
+  const rows = listRows(page);
+  const ofSender = rows.flatMap((row) => /^a (?:→ b:|emits) (\w+)/.exec(row)?.[1] ?? []);
+  // The first sends wait for the lookup of their receiver's name.
+  assert.match(ofSender.slice(5).join(" "), /^(begins open write close ends ){5}/);
+  const received = rows.flatMap((row) => /^b receives (\w+)/.exec(row)?.[1] ?? []);
+  assert.doesNotMatch(received.join(" "), /^(open write close ){5}/);
+});
+
+for (const [thrower, round] of [["listener", 18], ["work", 19]] as const) {
+  test(`the diagram ends where the ${thrower} throws, long after the first fault`, async () => {
+    const fault = "faults: [{ at: 10ms, do: pause, who: a, for: 10ms }]";
+    const rows = listRows((await runRelay(`params: { ${thrower}Round: ${round} }\n${fault}`)).page);
+    assert.match(rows.at(-1)!, /^the test throws AssertionError/);
+    assert.match(rows.findLast((row) => row.includes("write("))!, /write\(18\)/);
+  });
+}
+
+test("the seed of an allowed error is inspected, and each error has its type and place", async () => {
+  const text = "params: { errorSeed: 2 }\nexpect: { allow: [no-errors] }";
+  const runs = [await runRelay(text, 1), await runRelay(text, 2)];
+  assert.equal(findSeedToInspect(runs[0]!.schedule, runs.map(({ result }) => result)), "2");
+  const history = sectionOf(runs[1]!.page, "history");
+  assert.match(history, /exits \(RangeError: first, at relay\.[jt]s:\d+:\d+\)/);
+  assert.match(history, /exits \(TypeError: second line, at relay\.[jt]s:\d+:\d+\)/);
+});
+
+test("a method that no actor called measures 0 messages", async () => {
+  const { result } = await runRelay("");
+  const { measured } = summarise([result], undefined, ["messages.fail.mean"]);
+  assert.equal(measured![0]!.value, 0);
+});
+
+test("the report of a live run says why it has no diagram", () => {
+  const page = render({ result: { ms: 1, fired: [], checks: [], mode: "live" }, lines: [] });
+  assert.match(sectionOf(page, "messages"), /real threads.*--sim/);
+});
+
 test("the diagram of a long run shows the part around the first fault", async () => {
   const { page } = await run("{ at: 3s, do: pause, who: b, for: 10ms }", 60);
   const rows = listRows(page);
-  assert.ok(rows.length <= 100 && rows.includes("a → b: take(31)"), rows.join("\n"));
+  assert.ok(rows.length <= 120 && rows.includes("a → b: take(31)"), rows.join("\n"));
   assert.match(
     page,
-    /of 124 messages\. Omitted: the time before 2\.\d+ s, the time after 3\.\d+ s/,
+    /of 124 messages\. Omitted: the time before 1\.\d+ s, the time after 4\.\d+ s\./,
   );
 });
 

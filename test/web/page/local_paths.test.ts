@@ -13,12 +13,14 @@ test("a report's paths become relative, also in commands, stack traces and moved
     removePaths({
       command: `troupe run '${file}'`,
       errors: [{ stack: `at f (${pathToFileURL(file)}:3:1)` }],
+      library: "at g (file:///old/project/node_modules/x/y.js:3:1)",
       folder: project,
       moved: "/old/project/.troupe/runs/1/a.bin",
     }),
     {
       command: "troupe run 'a.mjs'",
       errors: [{ stack: "at f (a.mjs:3:1)" }],
+      library: "at g (node_modules/x/y.js:3:1)",
       folder: ".",
       moved: ".troupe/runs/1/a.bin",
     },
@@ -33,6 +35,7 @@ test("text that only resembles a local path stays unchanged", () => {
   const texts = [
     "GET /users/1",
     "1MiB/s",
+    'tells b: load("/srv/app/node_modules/x.js")',
     `${project}-2/a`,
     "https://example.com/a/node_modules/b",
   ];

@@ -13,6 +13,7 @@ import { resolveUserPath } from "../../paths.ts";
 import { jsonLine } from "../../text/json.ts";
 import { VERSION } from "../../../actors/util/version.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
+import { checkWritable } from "./output_file.ts";
 import { requireResults, RUN_ARGUMENT_HELP } from "./run_argument.ts";
 
 export const report: CliCommand = {
@@ -55,6 +56,7 @@ async function runReport(
       { hint: "Omit --out to write each report to its run folder." },
     );
   }
+  if (out !== undefined) await checkWritable(resolveUserPath(io.cwd, out), "report");
   for (const name of which) {
     const path = await writeNamedReport(io.cwd, name, {
       ...(out !== undefined && { path: resolveUserPath(io.cwd, out) }),

@@ -92,6 +92,11 @@ export interface LabEventMap {
     /** The reply or the error. */
     readonly result: string;
   };
+  /** In a scenario with `system`, `work` or one of its listeners or timers threw `error`. */
+  "lab.error": {
+    /** The type and message of the error. */
+    readonly error: string;
+  };
   /**
    * In a simulated scenario with `system`, a message was handled, lost, or still undelivered at the
    * end. `kind` is `ask`, `tell`, `answer` or `refusal`. `sent` is the time of sending.
@@ -109,8 +114,12 @@ export interface LabEventMap {
     readonly text: string;
     /** The time of sending, in milliseconds since the start of the run. Older traces lack it. */
     readonly sent?: number;
+    /** Orders the send among the `seq` numbers of the trace. Absent if unknown. */
+    readonly sentSeq?: number;
     /** Set if the receiver never handled the message. */
     readonly undelivered?: true;
+    /** Set if an undelivered message was not lost, but still on its way when the run ended. */
+    readonly inFlight?: true;
   };
   /** A peer arrived, and started a download that has `arrivals` in the scenario's workload. */
   "lab.arrival": {

@@ -9,7 +9,10 @@ import { loadMatrix } from "../../../lab/run_folder/matrix.ts";
 import { loadNotes } from "../../../lab/run_folder/notes.ts";
 import { loadOutcome } from "../../../lab/run_folder/outcome.ts";
 import { chooseTracedSeed } from "../../../lab/run_folder/run_and_save.ts";
-import { findSeedBeyondThreshold } from "../../../lab/run_folder/seed_to_inspect.ts";
+import {
+  findSeedBeyondThreshold,
+  findSeedWithError,
+} from "../../../lab/run_folder/seed_to_inspect.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
 import { type Schedule, writeYaml } from "../../../lab/scenario/mod.ts";
 import { countSamples, FAILOVER, findWorstSeed } from "../../../lab/statistics/mod.ts";
@@ -97,7 +100,8 @@ async function loadReportInput(
       { name: "Scenario", text: await writeYaml(schedule) },
       ...policies.flatMap(({ name, text }) => text ? { name: `Policy ${name}`, text } : []),
     ],
-    commands: [verdict.replay, ...(verdict.again === undefined ? [] : [verdict.again])]
+    commands: [verdict.replay, verdict.again, verdict.matrix?.again]
+      .filter((line) => line !== undefined)
       .map((line) => line.replace(/^troupe(?= )/, () => called)),
     facts: {
       run: folder.id,
@@ -140,6 +144,9 @@ function describeChoice(
 ): string {
   if (seed === findSeedBeyondThreshold(schedule, results)) {
     return "the run farthest beyond a failed threshold";
+  }
+  if (verdict !== "fail" && seed === findSeedWithError(results)) {
+    return "the first run with an error";
   }
   const hasFailover = countSamples(FAILOVER.samples({ stats })) > 0;
   if (verdict !== "fail" && !hasFailover) return "one of the runs";

@@ -79,6 +79,30 @@ test("a report contains the rerun command with all seeds and --set options", asy
   assert.ok(page.replaceAll("&#39;", "'").includes(`troupe ${line}`), page.slice(0, 200));
 });
 
+test("a matrix report has a command for all settings, and names its settings and scale", async () => {
+  await using dir = await tempDir();
+  const cwd = dir.path;
+  await dir.write(
+    "s.yaml",
+    "scenario: s\nfaults: [{ at: 0s, do: resign, who: tracker, id: r }]\nuntil: 400ms\n",
+  );
+  const line =
+    "run s.yaml --seed 3 --runs 2 --matrix faults.0.at=1ms,100ms --matrix cluster.peers=3,4";
+  await run([...line.split(" "), "--jobs", "1"], { cwd });
+  const page = await readFile((await run(["report"], { cwd })).stdout.trim(), "utf8");
+  assert.ok(page.replaceAll("&#39;", "").includes(`troupe ${line}<`));
+  assert.match(page, />Time of the resign fault, log scale</);
+  assert.match(page, /Distribution of failover time \(Number of peers: 3\)/);
+});
+
+test("troupe report names the missing folder of --out", async () => {
+  await using dir = await tempDir();
+  await keep(dir.path);
+  const { code, stderr } = await run(["report", "-o", "no/such/x.html"], { cwd: dir.path });
+  assert.equal(code, 2);
+  assert.match(stderr, /Cannot write the report: the folder .*such does not exist/);
+});
+
 for (const flag of ["--sim", "--no-trace"]) {
   test(`the report of a policy run with ${flag} has the code that ran, and no absolute path`, async () => {
     await using dir = await tempDir();

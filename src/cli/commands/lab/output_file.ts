@@ -1,0 +1,25 @@
+// Checks the file that `--out` names, before a command does its work.
+
+import { existsSync, statSync } from "node:fs";
+import { access, constants } from "node:fs/promises";
+import { dirname } from "node:path";
+import { errorText, UsageError } from "../../errors.ts";
+
+/**
+ * @param content what the file will hold, such as `report`
+ * @throws UsageError if the file cannot be written
+ */
+export async function checkWritable(path: string, content: string): Promise<void> {
+  try {
+    const folder = dirname(path);
+    if (!existsSync(folder)) throw new Error(`the folder ${folder} does not exist`);
+    const existing = statSync(path, { throwIfNoEntry: false });
+    if (existing?.isDirectory()) throw new Error(`${path} is a folder`);
+    await access(existing === undefined ? folder : path, constants.W_OK);
+  } catch (error) {
+    throw new UsageError(`Cannot write the ${content}: ${errorText(error)}`, {
+      hint: "Choose another file with --out.",
+      cause: error,
+    });
+  }
+}
