@@ -17,6 +17,7 @@ import type { HostedFaults } from "../runtime/core/faults/system_faults.ts";
 import type { SystemInfo } from "../runtime/core/inspect.ts";
 import type { SimulatedSystem, SimulationOptions, WorldControls } from "./api.ts";
 import { calm } from "./nemesis/calm.ts";
+import type { FaultSeries } from "./nemesis/fault_series.ts";
 import { Nemesis } from "./nemesis/nemesis.ts";
 import { checkSchedule } from "./nemesis/schedule.ts";
 import { TestSteps } from "./search/shrinking.ts";
@@ -182,6 +183,8 @@ export function simulate(options: SimulationOptions = {}): Promise<TestWorld> {
 interface StartHooks {
   /** Rejects a start that stalls. */
   readonly watchdog?: StallWatchdog | undefined;
+  /** Dense faults, in addition to those of `faultSchedule`. */
+  readonly series?: FaultSeries | undefined;
   /** Called before the first thread starts. */
   prepare?(resources: SharedResources): void;
 }
@@ -189,7 +192,7 @@ interface StartHooks {
 /** Implements {@linkcode simulate}. */
 export async function createTestWorld(
   options: SimulationOptions,
-  { watchdog, prepare }: StartHooks = {},
+  { watchdog, series, prepare }: StartHooks = {},
 ): Promise<TestWorld> {
   checkKeys(options, WORLD_OPTIONS);
   if ((options.runtime ?? "simulation") !== "simulation") {
@@ -208,7 +211,10 @@ export async function createTestWorld(
   const system = await (watchdog?.watch(starting, simulated.resources) ?? starting);
   const { world, registry, seed } = system;
   const nemesis = faultSchedule &&
-    new Nemesis(simulated.resources, system.faults as HostedFaults, faultSchedule, seed);
+    new Nemesis(simulated.resources, system.faults as HostedFaults, {
+      schedule: faultSchedule,
+      series,
+    }, seed);
   const own: Omit<TestWorld, GetterName> = {
     system,
     world,

@@ -2,6 +2,7 @@
 // simulation injects.
 
 import { InvalidOptionError } from "../../mod.ts";
+import type { LinkFault } from "../../runtime/core/faults/api.ts";
 import { checkKeys, checkNumber, COUNT, describeChoices } from "../../validate.ts";
 
 /** Every {@linkcode RandomFaultKind}, in the order in which summaries list them. */
@@ -9,6 +10,9 @@ export const FAULT_KINDS = ["pause", "delay", "loss", "partition", "crash"] as c
 
 /** The `peer` of a `delay` fault that holds the result of a real call instead of messages. */
 export const REAL_PEER = "ctx.real";
+
+/** The `who` of a `delay` or `loss` fault on the links between all actors. */
+export const EVERY_ACTOR = "*";
 
 const DEFAULT_MAX_DURATION_MS = 60_000;
 const DURATION = { unit: "a number of milliseconds", from: 1 } as const;
@@ -41,13 +45,23 @@ export interface ScheduledFault {
   readonly do: RandomFaultKind;
   /**
    * Name of the affected actor, or a group such as `cart/*`, from which the seed chooses a running
-   * actor. If no such actor is running at that moment, nothing happens.
+   * actor. If no such actor is running at that moment, nothing happens. For `delay` and `loss`,
+   * `*` means every actor.
    */
   readonly who: string;
   /** Names of the group's actors that are never chosen. Default: none. */
   readonly except?: readonly string[];
   /** For a network fault, the actor at the other end of the link. Default: all other actors. */
   readonly peer?: string;
+  /** For a partition, further actors on the side of `who`. Default: none. */
+  readonly alongside?: readonly string[];
+  /** For `loss`, the fraction of the messages that are dropped, from 0 to 1. Default: 1. */
+  readonly share?: number;
+  /**
+   * For `delay`, the longest random delay of each message, in virtual milliseconds. Default: all
+   * messages are held until the fault ends.
+   */
+  readonly jitter?: number;
   /**
    * How long the fault lasts, in virtual milliseconds. For a crash, this is the time by which the
    * actor's restart is postponed, and it is optional.
@@ -63,6 +77,25 @@ export interface ScheduledFault {
    */
   readonly nth: number;
 }
+
+/** A fault without the event at which it begins. */
+export type FaultAction = Omit<ScheduledFault, "before" | "nth">;
+
+const FAULT_KEYS = Object.keys(
+  {
+    do: 1,
+    who: 1,
+    except: 1,
+    peer: 1,
+    alongside: 1,
+    share: 1,
+    jitter: 1,
+    for: 1,
+    unsynced: 1,
+    before: 1,
+    nth: 1,
+  } satisfies Record<keyof ScheduledFault, 1>,
+);
 
 /**
  * Returns the `faults` option of `everySeed` with its defaults, or undefined if faults are off.
@@ -97,14 +130,17 @@ export function checkSchedule(schedule: readonly ScheduledFault[]): void {
   }
   schedule.forEach((fault: ScheduledFault, i) => {
     const field = `faultSchedule[${i}]`;
-    checkKeys(fault, ["do", "who", "except", "peer", "for", "unsynced", "before", "nth"]);
+    checkKeys(fault, FAULT_KEYS);
     checkKind(fault.do, `${field}.do`);
     if (typeof fault.who !== "string") {
       throw new InvalidOptionError(`${field}.who`, fault.who, "the name of an actor");
     }
-    if (!Array.isArray(fault.except ?? [])) {
-      throw new InvalidOptionError(`${field}.except`, fault.except, "an array of actor names");
+    for (const key of ["except", "alongside"] as const) {
+      if (Array.isArray(fault[key] ?? [])) continue;
+      throw new InvalidOptionError(`${field}.${key}`, fault[key], "an array of actor names");
     }
+    checkNumber(fault.share ?? 1, `${field}.share`, { from: 0, to: 1 });
+    checkNumber(fault.jitter ?? 1, `${field}.jitter`, DURATION);
     checkNumber(fault.nth, `${field}.nth`, COUNT);
     if (fault.do !== "crash" || fault.for !== undefined) {
       checkNumber(fault.for as number, `${field}.for`, DURATION);
@@ -117,15 +153,22 @@ function checkKind(kind: RandomFaultKind, field: string): void {
   throw new InvalidOptionError(field, kind, describeChoices(FAULT_KINDS, String(kind)));
 }
 
+/** Returns the rule that a `delay` or `loss` fault applies to its links. */
+export function toLinkRule({ do: kind, share = 1, jitter }: FaultAction): LinkFault {
+  if (kind === "loss") return { loss: share };
+  return jitter === undefined ? { held: true } : { jitter };
+}
+
 /** Returns a description such as `pause bank for 200 ms`. */
 export function describeScheduledFault(fault: ScheduledFault): string {
-  const { who, peer = "all other actors" } = fault;
+  const { peer = "all other actors", alongside = [], share, jitter } = fault;
+  const who = fault.who === EVERY_ACTOR ? "every actor" : [fault.who, ...alongside].join(", ");
+  const messages = `messages from ${who} to ${peer}`;
+  const delayed = jitter === undefined ? messages : `${messages} by up to ${jitter} ms`;
   const action = {
     pause: `pause ${who}`,
-    delay: `delay ${
-      peer === REAL_PEER ? `a real call of ${who}` : `messages from ${who} to ${peer}`
-    }`,
-    loss: `drop messages from ${who} to ${peer}`,
+    delay: `delay ${peer === REAL_PEER ? `a real call of ${who}` : delayed}`,
+    loss: `drop ${share === undefined ? "" : `${Math.round(100 * share)}% of the `}${messages}`,
     partition: `partition ${who} from ${peer}`,
     crash: `crash ${who}`,
   }[fault.do];

@@ -7,9 +7,10 @@ import { getPlatformHooks } from "../ambient.ts";
 import type { SimulationOptions } from "../api.ts";
 import { formatWaits, StrayError, TimeStandsError } from "../errors.ts";
 import { FailureClassifier } from "../nemesis/failure_classifier.ts";
+import type { FaultPlan } from "../nemesis/fault_planner.ts";
 import type { InjectedFault, Nemesis } from "../nemesis/nemesis.ts";
 import type { Profile } from "../nemesis/profile.ts";
-import { describeScheduledFault } from "../nemesis/schedule.ts";
+import { describeScheduledFault, type ScheduledFault } from "../nemesis/schedule.ts";
 import { createTestWorld, internalsOf, type TestWorld } from "../simulate.ts";
 import { buildFailureTrace } from "../trace/failure_trace.ts";
 import { escapeTraceText, formatNames } from "../trace/format_value.ts";
@@ -21,6 +22,9 @@ import { isError } from "../../util/is_error.ts";
 
 /** A test function that receives a new simulated world. The test fails if the function throws. */
 export type SeedTest = (world: TestWorld) => Promise<void>;
+
+/** The options of a world, and the dense faults of its seed. */
+export type TrialOptions = Omit<SimulationOptions, "seed"> & Pick<FaultPlan, "startSeries">;
 
 export interface Trial {
   /** Undefined if the test passed, or if injected faults explain its failure. */
@@ -40,17 +44,19 @@ export interface Trial {
   readonly steps: readonly string[];
   /** The scheduled faults that began. */
   readonly injected: readonly InjectedFault[];
-  /** The recording from which fault schedules are generated, if the world has a schedule. */
+  /** The same faults, as a schedule that repeats them. */
+  readonly begun: readonly ScheduledFault[];
+  /** The recording from which faults are generated, if the world has a schedule. */
   readonly profile: Profile | undefined;
 }
 
 export async function runTrial(
   seed: number,
   test: SeedTest,
-  options: Omit<SimulationOptions, "seed">,
+  { startSeries, ...options }: TrialOptions,
 ): Promise<Trial> {
   const watchdog = new StallWatchdog(seed, options.stallTimeout);
-  const world = await createTestWorld({ ...options, seed }, { watchdog });
+  const world = await createTestWorld({ ...options, seed }, { watchdog, series: startSeries?.() });
   const trial = await runTest(world, test, watchdog);
   try {
     await watchdog.watch(world.close(), internalsOf(world).simulated.resources);
@@ -112,6 +118,7 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
     unsimulated: [...resources.unsimulated],
     steps,
     injected,
+    begun: [...nemesis?.begun ?? []],
     profile: nemesis?.profile,
     coverage: {
       happened,
