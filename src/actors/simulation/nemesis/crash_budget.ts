@@ -12,7 +12,8 @@ import type { SharedResources } from "../shared_resources.ts";
 const MIN_CRASHES = 2;
 
 /** The sentence of a summary that reports that the budget left out faults. */
-export const HELD_BACK = "A restart limit held back the faults. To test more crashes, raise the " +
+export const HELD_BACK: string =
+  "A restart limit held back the faults. To test more crashes, raise the " +
   "supervisor's intensity, and use no backoff.";
 
 interface Limit {
