@@ -85,7 +85,7 @@ test("unorderedLinks adds duplication and reordering to the default kinds", asyn
 
 test("a system that crashes at a timeout never fails, and the summary names its limit", async () => {
   const { results, coverage } = await fuzzSeeds(
-    await planLedger({ letsItCrash: true, intensity: 2 }),
+    await planLedger({ letsItCrash: true, intensity: 10 }),
     20,
   );
   assert.deepEqual(results.filter(({ verdict }) => verdict === "fail").map(culpritOf), []);

@@ -1,7 +1,7 @@
 // Keeps random crashes within the restart limits of a simulated system's supervisors.
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
-import { nodeOf } from "../../ids.ts";
+import { type ActorId, nodeOf } from "../../ids.ts";
 import type { SystemEvent } from "../../mod.ts";
 import type { FaultTarget } from "../../runtime/core/faults/api.ts";
 import { SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
@@ -31,6 +31,8 @@ export class CrashBudget {
   readonly #resources: SharedResources;
   /** The times of the injected crashes, by supervisor. */
   readonly #crashes = new Map<ActorCell | undefined, number[]>();
+  /** The latest known supervisor of each actor, because an actor has no cell while it restarts. */
+  readonly #parents = new Map<string, ActorId | undefined>();
 
   constructor(resources: SharedResources) {
     this.#resources = resources;
@@ -63,7 +65,8 @@ export class CrashBudget {
   }
 
   #limitOf(target: FaultTarget): Limit {
-    const parent = this.#findCell(target)?.parent;
+    const parent = this.#findCell(target)?.parent ?? this.#parents.get(target.name);
+    this.#parents.set(target.name, parent);
     const supervisor = parent && this.#resources.loop(nodeOf(parent))?.actors?.cell(parent);
     const state = supervisor && SUPERVISOR_READERS.get(supervisor)?.();
     if (!state) return { supervisor: undefined, crashes: MIN_CRASHES, periodMs: Infinity };
