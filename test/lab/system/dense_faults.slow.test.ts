@@ -79,8 +79,12 @@ test("a correct system passes dense faults, which spare neverCrash and replay ex
 });
 
 test("unorderedLinks adds duplication and reordering to the default kinds", async () => {
-  const { coverage } = await fuzzSeeds(await planLedger({ unorderedLinks: true }), 20);
-  assert.ok(!coverage.untried.includes("duplicate") && !coverage.untried.includes("reorder"));
+  const missing = new Set(["duplication", "reordering"]);
+  await fuzzSeeds(await planLedger({ unorderedLinks: true }), 100, ({ fired }) => {
+    for (const key of fired.flatMap((fault) => Object.keys(fault.with))) missing.delete(key);
+    return missing.size === 0;
+  });
+  assert.deepEqual([...missing], []);
 });
 
 test("a system that crashes at a timeout never fails, and the summary names its limit", async () => {
