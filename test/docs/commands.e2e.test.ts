@@ -71,7 +71,7 @@ for (const page of ["README.md", ...howTo.sort(), ...recipes]) {
   // These tutorials have their own tests, which save the tutorials' files first.
   if (
     commands.length === 0 ||
-    /find_a_race|run_a_large_sweep|run_an_experiment|test_your_own_protocol|test_your_supervision_tree/
+    /test_in_code|run_a_large_sweep|run_an_experiment|test_your_own_protocol/
       .test(page)
   ) continue;
   test(

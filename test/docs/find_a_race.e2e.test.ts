@@ -9,39 +9,37 @@ import { createSandbox, typeLine } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 import { missingFrom, tasksOf } from "./tutorial.ts";
 
-const GUIDES = { "find_a_race.md": 8, "inject_random_faults.md": 5 };
+const PAGE = new URL("docs/how-to/test_in_code.md", ROOT);
 
-for (const [page, taskCount] of Object.entries(GUIDES)) {
-  test(
-    `following ${page} finds the bug and fixes it`,
-    { skip: NEEDS_BASH || ON_DENO },
-    async () => {
-      await using dir = await tempDir();
-      const sandbox = await createSandbox(dir.path);
-      await mkdir(join(dir.path, "node_modules"));
-      await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
-      const library = join("node_modules", "p-retry");
-      await symlink(join(fileURLToPath(ROOT), library), join(dir.path, library), "junction");
-      await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
-      const tasks = tasksOf(await readFile(new URL(`docs/how-to/${page}`, ROOT), "utf8"));
-      assert.equal(tasks.length, taskCount);
-      for (const task of tasks) {
-        if ("file" in task) {
-          await writeFile(
-            join(dir.path, task.file),
-            task.text.replace("everySeed(1_000", "everySeed(100"),
-          );
-          continue;
-        }
-        // Fewer seeds show as well that the command does what is said.
-        const command = task.command.replace(/^npx /, "").replace("--seeds 500", "--seeds 40");
-        const { code, output } = await typeLine(command, sandbox);
-        assert.equal(code, task.exit, `$ ${command}\n${output}`);
-        assert.equal(missingFrom(output, task.prints), undefined, `$ ${command}\n${output}`);
+test(
+  "following the guide to tests in code finds both bugs and fixes them",
+  { skip: NEEDS_BASH || ON_DENO },
+  async () => {
+    await using dir = await tempDir();
+    const sandbox = await createSandbox(dir.path);
+    await mkdir(join(dir.path, "node_modules"));
+    await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
+    const library = join("node_modules", "p-retry");
+    await symlink(join(fileURLToPath(ROOT), library), join(dir.path, library), "junction");
+    await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
+    const tasks = tasksOf(await readFile(PAGE, "utf8"));
+    assert.equal(tasks.length, 13);
+    for (const task of tasks) {
+      if ("file" in task) {
+        await writeFile(
+          join(dir.path, task.file),
+          task.text.replace("everySeed(1_000", "everySeed(100"),
+        );
+        continue;
       }
-    },
-  );
-}
+      // Fewer seeds show as well that the command does what is said.
+      const command = task.command.replace(/^npx /, "").replace("--seeds 500", "--seeds 40");
+      const { code, output } = await typeLine(command, sandbox);
+      assert.equal(code, task.exit, `$ ${command}\n${output}`);
+      assert.equal(missingFrom(output, task.prints), undefined, `$ ${command}\n${output}`);
+    }
+  },
+);
 
 test("the program and the test that troupe init creates run successfully", {
   skip: NEEDS_BASH || ON_DENO,

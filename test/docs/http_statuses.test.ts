@@ -6,7 +6,7 @@ import { simulate } from "../../src/testing.ts";
 import { root } from "../root.ts";
 
 test("the manual's HTTP statuses distinguish a client's mistakes from the service's", async () => {
-  const guide = readFileSync(`${root()}/docs/how-to/run_a_service.md`, "utf8");
+  const guide = readFileSync(`${root()}/examples/service/README.md`, "utf8");
   const [, body] = /^function toResponse.*\n([^]*?)^\}/m.exec(guide)!;
   const scope = { ...troupe, console: { error() {} } };
   const toResponse = new Function(...Object.keys(scope), "error", body).bind(

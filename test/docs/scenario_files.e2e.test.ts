@@ -19,7 +19,7 @@ async function saveTutorial(folder: string): Promise<void> {
   await mkdir(join(folder, "node_modules"));
   await symlink(fileURLToPath(ROOT), join(folder, "node_modules", "troupe"), "junction");
   await writeFile(join(folder, "package.json"), '{ "type": "module" }');
-  for (const task of tasksOf(await read("docs/how-to/test_your_supervision_tree.md"))) {
+  for (const task of tasksOf(await read("examples/replicated_store/README.md"))) {
     if ("file" in task) await writeFile(join(folder, task.file), task.text);
   }
 }

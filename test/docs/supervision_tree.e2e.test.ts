@@ -9,7 +9,7 @@ import { createSandbox, typeLine } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 import { missingFrom, tasksOf } from "./tutorial.ts";
 
-const PAGE = new URL("docs/how-to/test_your_supervision_tree.md", ROOT);
+const PAGE = new URL("examples/replicated_store/README.md", ROOT);
 
 /** Uses fewer seeds, and keeps a loaded machine from cutting the shrinking short. */
 function adapt(command: string): string {

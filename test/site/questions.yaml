@@ -65,7 +65,8 @@ dashboard of queue lengths in my app:
   - observe_a_system#read-the-page
   - observe_a_system#enable-the-observer
 reproduce a bug that only happens sometimes:
-  - find_a_race
+  - test_in_code
+  - test_in_code#find-a-race-condition
   - simulation#test-many-seeds
 fast-forward the clock in a test:
   - simulation#virtual-time-advance-the-clock
