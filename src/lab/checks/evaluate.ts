@@ -12,9 +12,11 @@ import {
   lastFaultAt,
   type TraceLine,
   type Verdict,
+  WORK_FIRED,
 } from "../results/run_result.ts";
 import { clusterOutages } from "../run/cluster/cluster_outages.ts";
-import type { PlannedCheck, Schedule, Trigger } from "../scenario/schedule.ts";
+import type { PlannedCheck, PlannedWork, Schedule, Trigger } from "../scenario/schedule.ts";
+import { wordOfWork } from "../scenario/work_keys.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
 import { electionChecks } from "./elections.ts";
 import { describeRefusals, policyCheck } from "./policy.ts";
@@ -357,6 +359,15 @@ const faultsFiredCheck = {
     return { verdict: "inconclusive", message: [...why, ...idle].join("; ") };
   },
 };
+
+/** Returns an inconclusive result if there are `unfired` workload actions, and no result otherwise. */
+export function checkWorkFired(unfired: readonly PlannedWork[]): CheckResult[] {
+  if (unfired.length === 0) return [];
+  const why = unfired.map(({ id, work, when }) =>
+    `${id} (${wordOfWork(work)}) never fired${describeMissingEvent(when)}`
+  );
+  return [{ check: WORK_FIRED, verdict: "inconclusive", message: why.join("; ") }];
+}
 
 /** Returns a message suffix, or "" if the trigger is not an event. */
 function describeMissingEvent(when: Trigger): string {
