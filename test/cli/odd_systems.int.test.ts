@@ -81,7 +81,7 @@ describe("the CLI on unusual systems", () => {
   it("exports a negative setting as a number, but no formula that begins like one", () => {
     const stats = { epochs: 1, spurious: 0, unavailable: 0, failovers: [] };
     const results = [{ name: "s", seed: "1", mode: "sim", verdict: "ok", stats }];
-    const toCell = (bias: string) => csvLines(results as never, { bias })[1].split(",").at(-1);
+    const toCell = (bias: string) => csvLines(results as never, { bias })[1].split(",").at(-2);
     for (const number of ["-1", "-0.5", "-.5", "-1e-3"]) assert.equal(toCell(number), number);
     for (const text of ["-1+A1", "-1-1", "-1.2.3", "-"]) assert.equal(toCell(text), `'${text}`);
   });

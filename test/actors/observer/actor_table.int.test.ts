@@ -33,7 +33,10 @@ const stuckModule = fromModule<typeof stuck>(moduleUrl("./fixtures/stuck.ts", im
 /** Starts a system that measures its actors but opens no socket. */
 async function startMeasured(t: TestContext, options: SystemOptions = {}): Promise<ActorSystem> {
   const system = await startThreadSystem({ observe: true, onCrash: false, ...options });
-  t.after(() => system.shutdown({ timeout: 100 }));
+  // Many tests leave tells queued behind a method that hangs.
+  t.after(() =>
+    system.shutdown({ timeout: 100 }).catch((error) => assert.equal(error.code, "tells_dropped"))
+  );
   return system;
 }
 

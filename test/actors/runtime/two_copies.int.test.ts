@@ -6,6 +6,7 @@ import process from "node:process";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import * as own from "../../../src/actor.ts";
+import { RUNTIME } from "../../../src/actors/runtime/core/platform.ts";
 import { root } from "../../root.ts";
 import type { TempDir } from "../../support/temp_dir.ts";
 import { tempDir } from "../../support/temp_dir.ts";
@@ -14,7 +15,7 @@ import { fixture, withSystem } from "./support.ts";
 
 /** Another copy of what this runtime loads of the package. */
 async function copyInto(dir: TempDir): Promise<typeof own> {
-  const built = own.RUNTIME === "node";
+  const built = RUNTIME === "node";
   const parts = built
     ? ["package.json", "dist/lib", "dist/src/actor.js", "dist/workers"]
     : ["src", "workers"];
@@ -84,7 +85,7 @@ test("a supervisor and a pool from another copy of troupe work in this copy's sy
 test("the CLI and a simulation run keys from another copy of troupe", async () => {
   await using dir = await tempDir();
   await copyInto(dir);
-  const isBuilt = own.RUNTIME === "node";
+  const isBuilt = RUNTIME === "node";
   const entry = (name: string): string => isBuilt ? `dist/src/${name}.js` : `src/${name}.ts`;
   const files = {
     "keys.mjs": `import { actor, keyed, supervisor } from "./${entry("actor")}";

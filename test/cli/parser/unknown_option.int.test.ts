@@ -28,7 +28,7 @@ test("troupe run accepts each setting that it suggests for another command's opt
   writeFileSync(join(dir.path, "rules.mjs"), "export default () => ({});");
   writeFileSync(
     join(dir.path, "x.yaml"),
-    "scenario: x\nuntil: 100ms\ncluster: { policy: rules.mjs }",
+    "scenario: x\nuntil: 100ms\ncluster: { policy: rules.mjs }\nparams: { credit: 1 }",
   );
   const dryRun = (...words: string[]) =>
     run(["run", "x.yaml", "--dry-run", "--json", ...words], { cwd: dir.path });

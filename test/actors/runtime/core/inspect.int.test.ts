@@ -116,7 +116,8 @@ test("inspect() shows each mailbox's size, peak and dropped count", async (t) =>
 test("inspect() lists an actor whose parent has exited at the top level", async (t) => {
   const system = await withSystem(t);
   const parent = actor((ctx) => ({
-    spawn: async () => (await ctx.spawn(echoModule, "", { placement: "thread" })).id as string,
+    spawn: async () =>
+      (await ctx.spawn(echoModule, "", { placement: "thread", link: false })).id as string,
   }));
   const ref = await system.spawn(parent, undefined);
   const id = await ref.ask.spawn();
