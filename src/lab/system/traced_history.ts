@@ -23,6 +23,8 @@ export interface TracedOperation {
   readonly call: string;
   readonly begin: number;
   outcome: OperationData["outcome"];
+  /** The time of the reply or the error. */
+  end?: number;
   /** The sequence number of the trace line, once the line is written. */
   seq?: number;
 }
@@ -66,8 +68,7 @@ export class TracedHistory extends History {
       this.#settle(operation, "ok", reply === undefined ? "" : formatTraceValue(reply));
       return reply;
     } catch (thrown) {
-      const { code, message } = toError(thrown) as Error & { readonly code?: unknown };
-      this.#settle(operation, "error", escapeTraceText(typeof code === "string" ? code : message));
+      this.#settle(operation, "error", escapeTraceText(describeFailure(toError(thrown))));
       throw thrown;
     }
   }
@@ -77,6 +78,7 @@ export class TracedHistory extends History {
     if (this.#closed) return;
     const { client, call, begin } = operation;
     operation.outcome = outcome;
+    if (outcome !== "pending") operation.end = this.#now();
     operation.seq = this.#writeTraceLine({
       client: escapeTraceText(String(client)),
       call,
@@ -102,4 +104,9 @@ export class TracedHistory extends History {
     }
     this.#closed = true;
   }
+}
+
+function describeFailure(error: Error): string {
+  if ("isOutcomeUnknown" in error) return "outcome unknown";
+  return "code" in error && typeof error.code === "string" ? error.code : error.message;
 }

@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { concretise, runSchedule, type TraceLine } from "../../../src/lab.ts";
+import { runSystem, verdictsOf } from "./support.ts";
+
+const run = (text: string) => runSystem("./retrying.ts", `until: 2s\n${text}`);
+
+const LOSS = "faults: [{ at: 0ms, do: link, who: all, loss: 10% }]\n";
+
+const listData = (lines: readonly TraceLine[], wanted: string) =>
+  lines.filter(({ kind }) => kind === wanted).map(({ t, data }) => ({
+    t,
+    ...data,
+  })) as ({ t: number } & Record<string, unknown>)[];
+
+test("loss on all links exposes a store without duplicate detection, and replays", async () => {
+  const { schedule, lines, ...result } = await run(LOSS);
+  assert.equal(verdictsOf(result)["linearizable"], "fail");
+  const lost = listData(lines, "lab.message").filter(({ undelivered }) => undelivered);
+  assert.deepEqual(
+    new Set(lost.map(({ from, to }) => `${from} > ${to}`)),
+    new Set(["client 1 > s1", "client 2 > s1", "s1 > client 1", "s1 > client 2"]),
+  );
+  const again = await runSchedule(concretise(schedule, result.fired), { seed: 1, mode: "sim" });
+  assert.deepEqual([again.checks, again.stats], [result.checks, result.stats]);
+  assert.equal((await run(`${LOSS}params: { detects: true }`)).verdict, "pass");
+});
+
+test("a partition cuts off only the clients that it names", async () => {
+  const firstReplies = async (fault: string): Promise<boolean[]> => {
+    const { lines } = await run(`faults: [{ at: 0ms, do: partition, for: 1s, ${fault} }]`);
+    return ["client 1", "client 2"].map((name) =>
+      listData(lines, "lab.operation").find(({ client }) => client === name)!.t < 1_000
+    );
+  };
+  assert.deepEqual(await firstReplies("who: s1"), [true, true]);
+  assert.deepEqual(await firstReplies("groups: [[client 2], [rest]]"), [true, false]);
+  assert.deepEqual(await firstReplies("who: clients"), [false, false]);
+});
+
+test("a delay of the clients' links shows in the trace and in operation.time", async () => {
+  const { stats, lines, verdict } = await run(`
+params: { timeout: 100 }
+faults: [{ at: 0ms, do: link, who: clients, to: s1, both: true, delay: 7ms }]`);
+  assert.equal(verdict, "pass");
+  const messages = listData(lines, "lab.message").filter(({ method }) => method === "add");
+  assert.deepEqual(
+    new Set(messages.map(({ t, sent }) => Math.round(t - Number(sent)))),
+    new Set([12]),
+  );
+  const { "operation.time": time, "operation.messages": perOperation } = stats.samples!;
+  assert.deepEqual([time!.unit, time!.values.map(Math.round)], ["ms", Array(60).fill(24)]);
+  assert.deepEqual(perOperation!.values, [2]);
+});
+
+test("a fault can duplicate one method of the clients", async () => {
+  const result = await run(
+    "faults: [{ at: 0ms, do: link, who: all, only: [add], duplication: 50% }]",
+  );
+  assert.equal(verdictsOf(result)["linearizable"], "fail");
+  assert.equal(result.stats.system?.unmatchedMethods, undefined);
+});
+
+test("an operation whose outcome is unknown stays in the history", async () => {
+  assert.equal(verdictsOf(await run("params: { refusal: plain }"))["linearizable"], "fail");
+  const { verdict, lines, stats } = await run("params: { refusal: unknown }");
+  assert.equal(verdict, "pass");
+  assert.ok(listData(lines, "lab.operation").some(({ result }) => result === "outcome unknown"));
+  assert.equal(stats.samples!["operation.time"]!.unfinished.length, 1);
+});
