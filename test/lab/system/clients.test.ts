@@ -55,7 +55,7 @@ faults: [{ at: 0ms, do: link, who: clients, to: s1, both: true, delay: 7ms }]`);
 
 test("a fault can duplicate one method of the clients", async () => {
   const result = await run(
-    "faults: [{ at: 0ms, do: link, who: all, only: [add], duplication: 50% }]",
+    "faults: [{ at: 0ms, do: link, who: all, only: [add], duplicate: 50% }]",
   );
   assert.equal(verdictsOf(result)["linearizable"], "fail");
   assert.equal(result.stats.system?.unmatchedMethods, undefined);

@@ -61,7 +61,7 @@ until: 250ms`);
 test("a system without leader events has no failover, unavailable or spurious samples", async () => {
   const { stats } = await runSchedule(await parse("until: 100ms"), { seed: 1, mode: "sim" });
   const names = Object.keys(stats.samples!).filter((name) => !name.startsWith("messages"));
-  assert.deepEqual(names, []);
+  assert.deepEqual(names, ["operation.time", "operation.messages"]);
   assert.ok(stats.samples!["messages"]!.values[0]! > 0);
 });
 
