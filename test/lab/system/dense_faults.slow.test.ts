@@ -142,3 +142,12 @@ test("everySeed raises no false alarm with dense faults, and names a restart lim
   });
   assert.match(String(print.mock.calls.at(-1)?.arguments[0]), /^A restart limit held back/m);
 });
+
+test("fuzzing loses the replies to clients, which exposes a lack of duplicate detection", async () => {
+  for (const detects of [false, true]) {
+    const scenario = await parse(`params: { detects: ${detects} }\nuntil: 1s`, "./retrying.ts");
+    const isFailure = ({ verdict }: RunResult): boolean => verdict === "fail";
+    const { results } = await fuzzSeeds({ scenario, faults: ["loss"] }, 15, isFailure);
+    assert.equal(results.some(isFailure), !detects);
+  }
+});
