@@ -24,7 +24,7 @@ test("the commands of the guide to protocols print what it shows", {
   await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
   await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
   const tasks = tasksOf(await readFile(PAGE, "utf8")) as Shown[];
-  assert.equal(tasks.length, 6);
+  assert.equal(tasks.length, 8);
   for (const { command, exit, prints } of tasks) {
     const { code, output } = await typeLine(command.replace(/^npx /, ""), sandbox);
     assert.equal(code, exit, `$ ${command}\n${output}`);
@@ -32,13 +32,14 @@ test("the commands of the guide to protocols print what it shows", {
   }
 });
 
-test("both protocols pass on real threads", async () => {
+test("the protocols pass on real threads", async () => {
   await using dir = await tempDir();
   const patient = ["--live", "--set", "expect.eventually={ unblocked: 60s }"];
   for (
     const args of [
       [findExample("broadcast.yaml"), "--live", "--set", "params.nodes=3"],
       [findExample("commit.yaml"), ...patient],
+      [findExample("raft.yaml"), "--live", "--set", "expect.eventually={ recovers: 60s }"],
     ]
   ) {
     const { code, output } = await troupe(["run", ...args], dir.path);
