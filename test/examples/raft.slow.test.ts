@@ -41,13 +41,15 @@ const BUGS = {
   "longest-log": {
     check: "leaderCompleteness",
     faults: [
-      "{ at: 400ms, do: partition, groups: [[leader, clients], [rest]], for: 1s }",
-      "{ at: 1390ms, do: crash, who: all }",
+      `{ ${AT_FIRST_COMMIT}, do: partition, groups: [["@event.actor", clients], [rest]], for: 1s }`,
+      "{ at: 1100ms, do: crash, who: all, for: 200ms }",
     ],
   },
   "local-read": {
     check: "linearizable",
-    faults: ["{ at: 400ms, do: partition, groups: [[leader, client 1], [rest, client 2]] }"],
+    faults: [
+      `{ ${AT_FIRST_COMMIT}, do: partition, groups: [["@event.actor", client 1], [rest, client 2]] }`,
+    ],
   },
 };
 
