@@ -113,6 +113,8 @@ test("a timeout describes a cycle of independent asks", async () => {
   const { world, a, b } = await simulateAccounts();
   await using _ = world;
   const inner = b.with({ timeout: 60_000 }).ask.transfer("a");
+  // The ask of `b` must be the first to time out, because that ends the cycle.
+  await world.advance(10);
   const outer = await a.ask.transfer("b").catch(({ message }) => message);
   assert.match(
     outer,
