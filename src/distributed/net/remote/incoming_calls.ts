@@ -1,7 +1,14 @@
 // Validates and executes the calls that arrive from another machine.
 
 import type { ActorContext, ActorRef, AnyRef, Protocol } from "../../../actors/mod.ts";
-import { NOPROC, NoProcError, NoSuchMethodError, toError } from "../../../actors/mod.ts";
+import {
+  MailboxFullError,
+  NOPROC,
+  NoProcError,
+  NoSuchMethodError,
+  StashFullError,
+  toError,
+} from "../../../actors/mod.ts";
 import { discardResult } from "../../../actors/cell/stream_source.ts";
 import type { MachineSession } from "../membership/session.ts";
 import { MAX_PENDING_BYTES } from "../transport/transport.ts";
@@ -127,7 +134,8 @@ export class IncomingCalls {
     try {
       this.#begin(call);
     } catch (error) {
-      if (!(error instanceof FarError || error instanceof NoSuchMethodError)) throw error;
+      const isFull = error instanceof MailboxFullError || error instanceof StashFullError;
+      if (!(isFull || error instanceof FarError || error instanceof NoSuchMethodError)) throw error;
       if (call.k === "ask") this.#session.send({ k: "failed", n: call.n, error });
       else this.#onTellDropped(call.method, error);
     }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import * as cborg from "cborg";
 import * as taglib from "cborg/taglib";
-import type { AnyRef } from "../../../../src/actors/mod.ts";
+import { type AnyRef, MailboxFullError } from "../../../../src/actors/mod.ts";
 import { MachineSession } from "../../../../src/distributed/net/membership/session.ts";
 import {
   type Link,
@@ -60,6 +60,25 @@ for (
     assert.deepEqual(failed, [fitting + 1]);
   });
 }
+
+test("a tell that this thread cannot hold is reported, and does not end the connection", () => {
+  const error = new MailboxFullError("sink", "note", 1);
+  const note = (): never => {
+    throw error;
+  };
+  const target = { as: () => target, with: () => target, tell: { note } };
+  const dropped: Error[] = [];
+  const calls = new IncomingCalls(
+    "south",
+    { ...PEER_EXPORT_POLICY, transparent: true },
+    { get: () => target, nameOf() {} } as unknown as Callable,
+    {} as MachineSession,
+    () => Promise.resolve(undefined),
+    (_method, error) => void dropped.push(error),
+  );
+  calls.handleCall({ k: "tell", to: "t1/1", method: "note", args: [] } satisfies Call);
+  assert.deepEqual(dropped, [error]);
+});
 
 test("a connection ends when the other machine leaves too many bytes unread", () => {
   const link = {
