@@ -177,3 +177,69 @@ it("a tell to a key does not overtake an ask while all keys restart", async () =
   await world.advance(1_000);
   assert.deepEqual(calls, ["first", "ask", "tell"]);
 });
+
+for (const placement of ["local", "thread", { pool: "shared" }]) {
+  const where = placement.pool ?? placement;
+
+  it(`a burst that overflows a mailbox with stop crashes only one actor (${where})`, async () => {
+    await using t = await start({ placement, mailbox: { capacity: 10, overflow: "stop" } });
+    await t.ask.take("before");
+    t.tell.work(100);
+    for (const order of range(0, 1_000)) t.tell.take(order);
+    await t.world.advance(3_000);
+    await t.ask.take("after");
+    assert.deepEqual(t.handled, ["before", "after"]);
+  });
+
+  it(`a child handles the tells of a parent that stops (${where})`, async () => {
+    for (const isByName of [false, true]) {
+      const lines = [];
+      const writer = actor((ctx) => {
+        ctx.onTerminate(() => void lines.push("closed"));
+        return { write: (line) => void lines.push(line) };
+      });
+      const session = actor((ctx) => ({
+        async run() {
+          const ref = await ctx.spawn(writer, undefined, { name: "writer", placement });
+          const { tell } = isByName ? ctx.registry.via("writer") : ref;
+          for (const line of range(0, 300)) tell.write(line);
+          ctx.stop();
+        },
+      }));
+      await using t = await start();
+      (await t.world.spawn(session)).tell.run();
+      await t.world.advance(3_000);
+      assert.deepEqual(lines, [...range(0, 300), "closed"]);
+    }
+  });
+}
+
+it("a child's long queue does not cost it its cleanup", async () => {
+  let isClosed = false;
+  const writer = actor((ctx) => {
+    ctx.onTerminate(() => void (isClosed = true));
+    return { write: () => new Promise((resolve) => ctx.clock.setTimeout(resolve, 100)) };
+  });
+  const session = actor(async (ctx) => {
+    const { tell } = await ctx.spawn(writer);
+    for (const _ of range(0, 300)) tell.write();
+    return {};
+  });
+  await using t = await start();
+  await t.world.system.stop(await t.world.spawn(session));
+  assert.ok(isClosed);
+});
+
+it("a shutdown counts the tells of a thread's actor whose turn never comes", async () => {
+  await using t = await start({ placement: "thread" });
+  const stuck = actor((ctx) => {
+    ctx.onTerminate(() => new Promise(() => {}));
+    return {};
+  });
+  await t.world.spawn(stuck);
+  await t.ask.take(0);
+  t.tell.work(60_000);
+  for (const order of range(0, 3)) t.tell.take(order);
+  await t.world.advance(10);
+  await assert.rejects(t.world.system.shutdown(), { code: "tells_dropped", count: 3 });
+});
