@@ -1,18 +1,12 @@
 // Describes a row in the words that both the observer page and `troupe tree` use.
 
 import { printable } from "../util/text.ts";
-import { formatBytes, formatDuration } from "../util/units.ts";
+import { formatBytes, formatCount, formatDuration } from "../util/units.ts";
 import type { ActorRow, ProgramInfo } from "./protocol.ts";
 
 const EXACT = new Intl.NumberFormat("en");
-const COMPACT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 /** The slowest method of an actor is mentioned in its row if a call took at least this long. */
 const NOTABLE_CALL_MS = 20;
-
-/** Formats a count, such as `1,204`, or `1.2M` from 100,000 on. */
-export function formatCount(count: number): string {
-  return (count < 100_000 ? EXACT : COMPACT).format(Math.round(count));
-}
 
 /** Formats a count with its noun, such as `10,000 actors`. */
 export function formatQuantity(count: number, noun: string, plural: string = `${noun}s`): string {

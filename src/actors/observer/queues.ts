@@ -1,8 +1,7 @@
 // Describes why the jobs of a queue wait, for the terminal and the page.
 
 import type { QueueStatus } from "../job_queue.ts";
-import { formatDuration } from "../util/units.ts";
-import { formatCount } from "./describe.ts";
+import { formatCount, formatDuration } from "../util/units.ts";
 
 const LIMITS: Readonly<Record<NonNullable<QueueStatus["limitedBy"]>, string>> = {
   concurrency: "the queue is at its concurrency limit",

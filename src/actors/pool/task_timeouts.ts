@@ -1,7 +1,7 @@
 // The error of a pool's task that has timed out.
 
+import { formatMs } from "../util/units.ts";
 import { adviseOnBacklog, AskTimeoutError, type Delivered, MIN_BACKLOG_CALLS } from "../errors.ts";
-import { formatMs } from "../util/text.ts";
 
 const LIMIT_LOAD = adviseOnBacklog("increase the pool's size, or reject the excess with maxQueue");
 

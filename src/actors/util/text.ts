@@ -20,11 +20,6 @@ export function formatCores(cores: number): string {
   return pluralize(Number(cores.toFixed(2)), "core");
 }
 
-/** Rounds to whole milliseconds, such as `250 ms`, except for durations below 1 ms. */
-export function formatMs(ms: number): string {
-  return `${ms < 1 ? ms : Math.round(ms)} ms`;
-}
-
 /** Compares strings in natural order, so that `peer-9` sorts before `peer-10`. */
 export function compareNatural(a: string, b: string): number {
   return a.localeCompare(b, "en", { numeric: true });

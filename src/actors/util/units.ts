@@ -1,4 +1,4 @@
-// Formats durations and byte counts for display.
+// Formats byte counts, times, counts and shares for display.
 
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"] as const;
 
@@ -27,6 +27,34 @@ export function formatDuration(ms: number): string {
   return hours > 0
     ? `${hours}h${padTwoDigits(minutes)}m`
     : `${minutes}m${padTwoDigits(seconds % 60)}s`;
+}
+
+/** Rounds to whole milliseconds, such as `2500 ms`, except for durations below 1 ms. */
+export function formatMs(ms: number): string {
+  return `${ms < 1 ? ms : Math.round(ms)} ms`;
+}
+
+/** Formats a moment of a run, given in milliseconds, such as `1.250 s`. */
+export function formatSeconds(ms: number, suffix = " s"): string {
+  // Rounding first avoids `-0.000`.
+  return `${(Math.round(ms) / 1_000).toFixed(3)}${suffix}`;
+}
+
+/** Formats a fraction as the nearest whole percentage. */
+export function formatShare(share: number): string {
+  return `${Math.round(100 * share)}%`;
+}
+
+/** Formats progress as a percentage, rounded down so that 100% means complete. */
+export function formatPercent(share: number): string {
+  return `${Math.floor(share * 100)}%`;
+}
+
+/** Formats a count, such as `1,204`, or `1.2M` from 100,000 on. */
+export function formatCount(count: number): string {
+  return count < 100_000
+    ? Math.round(count).toLocaleString("en")
+    : count.toLocaleString("en", { notation: "compact", maximumSignificantDigits: 3 });
 }
 
 function padTwoDigits(value: number): string {

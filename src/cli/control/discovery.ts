@@ -217,6 +217,6 @@ async function connectToOnly(
   throw new NoClusterError(
     mute === undefined
       ? "No cluster is running"
-      : `Cluster ${mute.name} is not responding: ${mute.why}`,
+      : `Cluster ${mute.name} is unavailable: ${mute.why}`,
   );
 }

@@ -11,7 +11,7 @@ import type {
 import { uriOf } from "../../p2p/peer/args.ts";
 import type { LiveRegion } from "../terminal/live_region.ts";
 import { formatTable, padEnd, padStart, truncateToWidth } from "./columns.ts";
-import { formatBytes, formatDuration } from "../../actors/util/units.ts";
+import { formatBytes, formatDuration, formatPercent } from "../../actors/util/units.ts";
 
 /** The length of an abbreviated file ID, which is enough to identify a file in commands. */
 const ID_DIGITS = 8;
@@ -145,11 +145,6 @@ function etaText(seconds: number): string {
 
 function formatHolders(holders: readonly string[]): string[] {
   return holders.length === 0 ? [] : [`from ${holders.join(", ")}`];
-}
-
-/** Formats a fraction as a percentage, rounded down so that 100% means complete. */
-export function formatPercent(share: number): string {
-  return `${Math.floor(share * 100)}%`;
 }
 
 /** Shows one download as a bar, or as a line per quarter if the output cannot be redrawn. */

@@ -1,9 +1,10 @@
 // The report section with the sequence diagram of one run of a user's system.
 
+import { formatSeconds } from "../../actors/util/units.ts";
 import { largest } from "../../actors/util/largest.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import { formatLines } from "../results/csv.ts";
-import { Drawing, formatTime } from "./diagram_drawing.ts";
+import { Drawing } from "./diagram_drawing.ts";
 import { type Excerpt, selectExcerpt } from "./diagram_excerpt.ts";
 import { listSteps } from "./diagram_steps.ts";
 import { renderSaveButtons } from "./figure.ts";
@@ -53,8 +54,8 @@ export function renderMessageDiagram(
   const isWhole = !culprit && excerpt.omittedTimes.length + digest.omittedRows === 0;
   const caption =
     (culprit
-      ? `The diagram ends with the failure at ${formatTime(culprit.t)}. `
-      : `The run ends at ${formatTime(result.ms)}. `) +
+      ? `The diagram ends with the failure at ${formatSeconds(culprit.t)}. `
+      : `The run ends at ${formatSeconds(result.ms)}. `) +
     describeOmissions(excerpt, digest, sends.length);
   return section(
     "messages",
@@ -78,8 +79,8 @@ function describeOmissions(
 ): string {
   const [from, to] = [rows[0]![0]!.t, largest(rows.flat().map(({ t }) => t))];
   const omitted: string[] = [];
-  if (omittedTimes.some((t) => t < from)) omitted.push(`the time before ${formatTime(from)}`);
-  if (omittedTimes.some((t) => t >= to)) omitted.push(`the time after ${formatTime(to)}`);
+  if (omittedTimes.some((t) => t < from)) omitted.push(`the time before ${formatSeconds(from)}`);
+  if (omittedTimes.some((t) => t >= to)) omitted.push(`the time after ${formatSeconds(to)}`);
   if (omittedTimes.some((t) => t >= from && t < to)) omitted.push("steps at the dashed lines");
   if (omitted.length === 0 && omittedRows > 0) omitted.push("distant steps");
   if (omittedActors > 0) omitted.push(pluralize(omittedActors, "actor"));

@@ -1,7 +1,7 @@
 // Describes a peer's line and limits, and their changes, for the table of peers.
 
 import { pluralize } from "../../actors/util/text.ts";
-import { formatBytes } from "../../actors/util/units.ts";
+import { formatBytes, formatSeconds } from "../../actors/util/units.ts";
 import type { Schedule } from "../scenario/mod.ts";
 import type { PeerActivity, Timeline } from "./peer_activity.ts";
 
@@ -52,8 +52,4 @@ function describeChanges(values: Timeline<string>, { from, to }: Period): string
     .map(([t, text], i) => `${i > 0 ? `from ${formatSeconds(t)}: ` : ""}${text || "unlimited"}`);
   const omitted = changes.length - listed.length;
   return [...listed, ...(omitted > 0 ? [pluralize(omitted, "more change")] : [])].join("\n");
-}
-
-export function formatSeconds(ms: number): string {
-  return `${(ms / 1000).toFixed(3)} s`;
 }

@@ -33,7 +33,7 @@ export const ps: CliCommand = {
 function formatEmptyMessage({ silent }: ProcessList, { called }: Io): string {
   return silent.length === 0
     ? `No cluster is running. Start one with ${called} up --detach.`
-    : `No cluster is responding. ${SUSPENDED_HINT}`;
+    : `No cluster is available. ${SUSPENDED_HINT}`;
 }
 
 interface ProcessList {
@@ -80,7 +80,7 @@ async function runPs(options: WatchOption, context: CommandContext): Promise<num
   const now = await listProcesses(io.env);
   if (json) io.stdout.write(formatJson(now, io.env));
   else {
-    for (const { name, why } of now.silent) io.stderr.write(`${name} is not responding: ${why}\n`);
+    for (const { name, why } of now.silent) io.stderr.write(`${name} is unavailable: ${why}\n`);
     const tables = formatTables(now);
     if (tables === "") io.stderr.write(`${formatEmptyMessage(now, io)}\n`);
     else io.stdout.write(`${tables}\n`);

@@ -3,15 +3,10 @@
 import type { PeerStatus } from "../../../p2p/cluster/api.ts";
 import { uriOf } from "../../../p2p/peer/args.ts";
 import { codeOf, ConsoleError } from "../../errors.ts";
-import { formatBytes } from "../../../actors/util/units.ts";
+import { formatBytes, formatPercent } from "../../../actors/util/units.ts";
 import { pluralize, printable } from "../../../actors/util/text.ts";
 import { formatTable } from "../../text/columns.ts";
-import {
-  completedFraction,
-  formatPercent,
-  formatRefused,
-  formatTransferName,
-} from "../../text/files.ts";
+import { completedFraction, formatRefused, formatTransferName } from "../../text/files.ts";
 import { formatInspection } from "../../text/tree.ts";
 import { formatRelaySuffix } from "../../machines.ts";
 import { unlessAborted } from "../../waiting.ts";

@@ -2,21 +2,20 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatDuration } from "../../../actors/util/units.ts";
+import { formatCount, formatDuration, formatShare } from "../../../actors/util/units.ts";
 import { printable } from "../../../actors/util/text.ts";
 import {
   describeActivity,
   describeNote,
   describeSlowest,
   describeWait,
-  formatCount,
   listShards,
 } from "../../../actors/observer/describe.ts";
 import { recentMean, type TrackedActor } from "../../../actors/observer/history.ts";
 import type { ActorRow, Snapshot } from "../../../actors/observer/protocol.ts";
 import { Chart } from "./chart.tsx";
 import { listDurable, StoredData } from "./durable_keys.tsx";
-import { formatRate, formatShare, shortenPaths } from "./format.ts";
+import { formatRate, shortenPaths } from "./format.ts";
 import { ThreadBadge } from "./resources.tsx";
 import type { ObserverStore } from "./store.ts";
 

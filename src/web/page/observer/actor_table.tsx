@@ -1,5 +1,6 @@
 // The supervision tree as a table. Only the rows in view are rendered, so its size does not matter.
 
+import { formatCount, formatShare } from "../../../actors/util/units.ts";
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import { STUCK_MS } from "../../../actors/runtime/core/usage.ts";
@@ -7,7 +8,6 @@ import { printable } from "../../../actors/util/text.ts";
 import {
   describeActivity,
   describeNote,
-  formatCount,
   formatQuantity,
   listLosses,
 } from "../../../actors/observer/describe.ts";
@@ -21,7 +21,7 @@ import {
 } from "../../../actors/observer/visible_actors.ts";
 import { Sparkline } from "./chart.tsx";
 import { StoredMatches } from "./durable_keys.tsx";
-import { formatLatest, formatRate, formatShare } from "./format.ts";
+import { formatLatest, formatRate } from "./format.ts";
 import { ThreadBadge } from "./resources.tsx";
 import type { ObserverStore } from "./store.ts";
 

@@ -1,6 +1,6 @@
 // Formats the numbers and states that the observer page shows.
 
-import { formatCount } from "../../../actors/observer/describe.ts";
+import { formatCount } from "../../../actors/util/units.ts";
 
 /** The number of colors that look.css defines, `--e1` to `--e6`. */
 const COLORS = 6;
@@ -8,11 +8,6 @@ const COLORS = 6;
 /** Formats a rate. A rate below 1 keeps a decimal, so that it differs from an idle actor. */
 export function formatRate(rate: number): string {
   return rate > 0 && rate < 0.95 ? rate.toFixed(1) : formatCount(rate);
-}
-
-/** Formats a fraction of the time as a percentage. */
-export function formatShare(share: number): string {
-  return `${Math.round(100 * share)}%`;
 }
 
 /** Returns the CSS color of a thread. The main thread is gray. */

@@ -1,9 +1,9 @@
 // The list of recent crashes with their stacks, and the responses of supervisors.
 
+import { formatCount } from "../../../actors/util/units.ts";
 import type { JSX } from "preact";
 import { printable } from "../../../actors/util/text.ts";
 import { clockTime } from "../../../actors/observer/time_of_day.ts";
-import { formatCount } from "../../../actors/observer/describe.ts";
 import { HISTORY_MS } from "../../../actors/observer/history.ts";
 import type { Incident, Snapshot } from "../../../actors/observer/protocol.ts";
 import { shortenPaths } from "./format.ts";

@@ -1,10 +1,10 @@
 // The panels for the worker pools and the threads of a system.
 
 import type { JSX } from "preact";
-import { formatBytes, formatDuration } from "../../../actors/util/units.ts";
+import { formatBytes, formatCount, formatDuration } from "../../../actors/util/units.ts";
 import { printable } from "../../../actors/util/text.ts";
 import type { PoolInfo, Snapshot, ThreadRow } from "../../../actors/observer/protocol.ts";
-import { formatCount, formatQuantity } from "../../../actors/observer/describe.ts";
+import { formatQuantity } from "../../../actors/observer/describe.ts";
 import { threadColor } from "./format.ts";
 
 /** A pool with more threads than this is shown without a mark for each thread. */

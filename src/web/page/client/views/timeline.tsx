@@ -1,6 +1,7 @@
 // The playback controls: buttons, clock and slider. The slider shows a strip colored by epoch, or
 // the peer lanes in the advanced view.
 
+import { formatSeconds } from "../../../../actors/util/units.ts";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { RunHistory } from "../../history/history.ts";
@@ -9,7 +10,7 @@ import { listLeadershipPeriods } from "../../history/frame.ts";
 import { Lanes } from "./lanes.tsx";
 import { epochColor } from "../diagram/ring.tsx";
 import type { PageState } from "../state/page_state.ts";
-import { formatRunTime, formatSeconds } from "../times.ts";
+import { formatRunTime } from "../times.ts";
 
 /**
  * Renders a strip that shows the tracker's epoch color over `range`, revealed up to `until`.
