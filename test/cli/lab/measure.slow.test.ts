@@ -104,7 +104,10 @@ test("a matrix shows a system's own samples, and no value for a setting without 
   assert.match(stdout, /\nHOPS +HOPS\.MEAN\n0 +-\n3 +3\n5 +5\n/);
   const figure = await readFile(join(lab.cwd, /figure +(\S+)/.exec(stdout)![1]!), "utf8");
   assert.deepEqual(figure.match(/(?<=<title>)[^<]+/g), ["hops=3: 3", "hops=5: 5"]);
-  assert.match((await lab.troupe("run x.yaml --matrix params.hops=3,5")).stdout, /\n3( +-){5}\n/);
+  assert.match(
+    (await lab.troupe("run x.yaml --matrix params.hops=3,5")).stdout,
+    /\nHOPS +MESSAGES\.MEAN\n3 +0\n/,
+  );
 });
 
 test("a name that no run of a system recorded is an error", async () => {

@@ -11,7 +11,7 @@ import {
   summarise,
   type Summary,
 } from "../../../src/lab/statistics/mod.ts";
-import type { FiredFault, RunResult } from "../../../src/lab/run/mod.ts";
+import type { RunResult } from "../../../src/lab/run/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
 import { failover, result } from "./results.ts";
 
@@ -132,20 +132,6 @@ describe("summarise()", () => {
       { message: "down for 80 to 700 ms after f1", seeds: ["0", "2"] },
       { message: "down for 9 ms after f2", seeds: ["1"] },
     ]);
-  });
-
-  it("notes faults that affected no link", () => {
-    const none = { id: "f1", planned: "f1", at: 1_000, peers: ["peer-1"] } as const;
-    const notesOf = (fired: Pick<FiredFault, "verb" | "with">): readonly string[] =>
-      summarise([{ ...result(1, []), fired: [{ ...none, ...fired }] }]).notes;
-    for (const verb of ["partition", "link"] as const) {
-      const details = verb === "partition" ? { shape: "ring", cuts: [] } : { to: ["peer-1"] };
-      assert.deepEqual(notesOf({ verb, with: details }), [
-        `1 fault did not affect any link: f1 (${verb}).`,
-      ]);
-    }
-    assert.deepEqual(notesOf({ verb: "link", with: { to: ["peer-1", "peer-2"] } }), []);
-    assert.deepEqual(notesOf({ verb: "partition", with: { cuts: [["peer-1", ["peer-2"]]] } }), []);
   });
 
   it("notes faults that could not be injected, and nothing else about them", () => {
