@@ -78,7 +78,7 @@ export class ClientTrace {
 
   receiving({ client, method }: ClientCall): Passage {
     const index = this.#replies.findIndex((each) => each.to === client && each.method === method);
-    let [entry] = index < 0 ? [] : this.#replies.splice(index, 1);
+    let entry = index < 0 ? undefined : this.#replies.splice(index, 1)[0];
     const end = (outcome: Partial<TraceEntry>): void => {
       if (entry !== undefined) this.#output.onReply(Object.assign(entry, outcome));
       entry = undefined;
