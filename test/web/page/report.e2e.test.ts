@@ -30,7 +30,7 @@ test(
       "0.701 peer-3 votes for peer-2 in epoch 2",
       "0.700 peer-2 sends peer-3 a vote request",
       "0.700 peer-2 asks for votes in epoch 2",
-      "0.500 peer-1 is down",
+      "0.501 peer-1 is down",
     ]);
 
     assert.deepEqual(await barriersOf(page), []);
