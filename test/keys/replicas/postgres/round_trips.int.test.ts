@@ -40,8 +40,9 @@ function createDistantPool(service: Service) {
   return { pool: service.createPool({ Client }), link, assertRequests, hold };
 }
 
-async function assertHandedOver({ sql }: Service): Promise<void> {
-  const shards = await sql("SELECT owner, epoch FROM troupe_shards");
+/** Names the schema, because PgBouncer may run the query on a connection without the search path. */
+async function assertHandedOver({ sql, schema }: Service): Promise<void> {
+  const shards = await sql(`SELECT owner, epoch FROM ${schema}.troupe_shards`);
   assert.ok(shards.length > 0);
   assert.deepEqual(shards.filter(({ owner, epoch }) => isAbandoned([owner, Number(epoch)])), []);
 }
@@ -51,7 +52,7 @@ for (const kind of ["postgres", "pgbouncer"] as const) {
     it("needs few requests until its first reply, and stops its children without any", async () => {
       await using service = await open();
       await (await joinMember(service)).database.read(names);
-      await service.sql("DELETE FROM troupe_members");
+      await service.sql(`DELETE FROM ${service.schema}.troupe_members`);
       const { pool, assertRequests, hold } = createDistantPool(service);
       let replica;
       await assertRequests(21, async () => {
@@ -68,7 +69,8 @@ for (const kind of ["postgres", "pgbouncer"] as const) {
       ).finally(release);
       await assertRequests(10, () => stopped);
       await assertHandedOver(service);
-      assert.deepEqual([await service.sql("TABLE troupe_members"), replica.warnings], [[], []]);
+      const members = await service.sql(`TABLE ${service.schema}.troupe_members`);
+      assert.deepEqual([members, replica.warnings], [[], []]);
     });
   }, kind);
 }
