@@ -24,7 +24,8 @@ import { filesUnder, root } from "./files.mjs";
 
 const DENO = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).scripts.deno.split(" ");
 const TOOLS = ["jest@30.5.2", "@vercel/nft@1.11.23", "next@16.5.3"];
-const MAX_INSTALLED_MIB = 28;
+/** The binary of esbuild takes 11 MiB of this limit. */
+const MAX_INSTALLED_MIB = 40;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
 // Use a short, private runtime folder, because the path of a Unix socket is limited to 103 bytes.
@@ -151,8 +152,10 @@ function installTarball() {
     '{ "name": "app", "private": true, "type": "module" }\n',
   );
   run("install", ["npm", "install", "--silent", "--no-audit", "--no-fund", tarball]);
-  const mib = filesUnder("node_modules", app)
-    .reduce((sum, path) => sum + statSync(join(app, path)).size, 0) / 2 ** 20;
+  // Count each file once, because three paths link to the binary of esbuild.
+  const files = filesUnder("node_modules", app).map((path) => statSync(join(app, path)));
+  const sizes = new Map(files.map(({ ino, size }) => [ino, size]));
+  const mib = [...sizes.values()].reduce((sum, size) => sum + size, 0) / 2 ** 20;
   console.log(`The installation takes ${mib.toFixed(1)} MiB.`);
   if (mib > MAX_INSTALLED_MIB) throw new Error(`The limit is ${MAX_INSTALLED_MIB} MiB`);
   return tarball;
