@@ -9,6 +9,7 @@ import {
 import { eventually } from "../../support/eventually.ts";
 import { Line } from "../../support/line.ts";
 import { assertNamesCaller } from "../../support/stacks.ts";
+import { HAS_BLOCKED, MAY_CONTINUE } from "./blocked_sender.ts";
 
 const common = {
   passphrase: "only for this test",
@@ -127,6 +128,39 @@ test("a disconnect delivers the tells that their sender's reply has overtaken", 
   await second[Symbol.asyncDispose]();
   await eventually("all tells", () => heard === 300);
 });
+
+for (const placement of ["thread", "local"] as const) {
+  test(`a blocked thread warns of the tells that have missed a disconnect (${placement})`, async () => {
+    const reports: string[] = [];
+    await using north = await createSystem();
+    await using south = await createSystem({ onCrash: (report) => void reports.push(report) });
+    let [heard, reported] = [0, 0];
+    const log = actor(() => ({ say: () => void heard++ }));
+    await north.spawn(log, undefined, { name: "chat.north" });
+    const options = { ...common, machine: "north", placement: "local" } as const;
+    await using first = await connectMachines(north, options);
+    const join = first.place.addresses;
+    const second = await connectMachines(south, { ...common, placement, join });
+    south.on("tell.undelivered", ({ data }) => void (reported += data.count));
+    const definition = fromModule(moduleUrl("./blocked_sender.ts", import.meta.url));
+    const sender = await south.spawn(definition, undefined, {
+      placement: "thread",
+      startTimeout: 60_000,
+    });
+    await sender.ask.greet();
+
+    const flags = new Int32Array(new SharedArrayBuffer(8));
+    sender.tell.sendAndBlock(20, flags);
+    await eventually("a blocked thread", () => Atomics.load(flags, HAS_BLOCKED) === 1);
+    await second[Symbol.asyncDispose]();
+    Atomics.store(flags, MAY_CONTINUE, 1);
+    Atomics.notify(flags, MAY_CONTINUE);
+
+    await eventually("a warning", () => reported > 0);
+    assert.equal(heard + reported, 21);
+    assert.match(reports.join("\n"), /tells to the machine "north" may not have arrived/);
+  });
+}
 
 // The main thread may be busy by the time that the gateway asks for them.
 test("a disconnect sends the main thread's held tells without the gateway's request", async () => {
