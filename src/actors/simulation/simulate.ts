@@ -17,7 +17,7 @@ import type { HostedFaults } from "../runtime/core/faults/system_faults.ts";
 import type { SystemInfo } from "../runtime/core/inspect.ts";
 import type { SimulatedSystem, SimulationOptions, WorldControls } from "./api.ts";
 import { calm } from "./nemesis/calm.ts";
-import type { FaultSeries } from "./nemesis/fault_series.ts";
+import type { FaultSeries } from "./nemesis/series_setting.ts";
 import { Nemesis } from "./nemesis/nemesis.ts";
 import { checkSchedule } from "./nemesis/schedule.ts";
 import { TestSteps } from "./search/shrinking.ts";
