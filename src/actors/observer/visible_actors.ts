@@ -2,7 +2,7 @@
 
 import { MAX_LISTED_MEMBERS } from "../runtime/core/listed_members.ts";
 import { countLosses } from "../runtime/core/usage.ts";
-import { matchesSearch, splitSearch } from "../util/search_words.ts";
+import { createExactMatcher, matchesSearch, splitSearch } from "../util/search_words.ts";
 import { recentMean, type TrackedActor } from "./history.ts";
 import { findNotableMembers } from "./notable_members.ts";
 
@@ -51,9 +51,8 @@ export function listVisible(actors: readonly TrackedActor[], view: TableView): V
       .filter((actor) => !actor.row.isMember || words.length > 0 || rank(actor) > 0)
       .sort((a, b) => rank(b) - rank(a));
   }
-  const wanted = words.join(" ");
-  const exactness = ({ row: { label, id } }: TrackedActor): number =>
-    Number(id === wanted || `/${label.toLowerCase()}`.endsWith(`/${wanted}`));
+  const isExact = createExactMatcher(view.search);
+  const exactness = ({ row }: TrackedActor): number => Number(isExact(row.label, row.id));
   return listed.sort((a, b) => exactness(b) - exactness(a))
     .map((actor) => ({ actor, indent: 0, isExpanded: undefined }));
 }

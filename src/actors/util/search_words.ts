@@ -10,3 +10,14 @@ export function matchesSearch(text: string, words: readonly string[]): boolean {
   const lower = text.toLowerCase();
   return words.every((word) => lower.includes(word));
 }
+
+/**
+ * Returns a function that tells whether `search` is an actor's whole ID, name or key, ignoring case
+ * and surrounding spaces.
+ */
+export function createExactMatcher(search: string): (name: string, id?: string) => boolean {
+  const wanted = search.trim().toLowerCase();
+  return (name, id) =>
+    wanted !== "" &&
+    (id?.toLowerCase() === wanted || `/${name}`.toLowerCase().endsWith(`/${wanted}`));
+}

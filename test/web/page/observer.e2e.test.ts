@@ -95,6 +95,10 @@ test(
     assert.ok(await page.getByRole("row").count() < 50);
     await page.getByRole("table").evaluate((table) => table.scrollTo(0, table.scrollHeight));
     await rowOf(page, "last").waitFor();
+    await page.getByLabel("Find an actor").fill("User/98");
+    await page.getByRole("row").nth(1).getByText("user/98", { exact: true }).waitFor();
+    const notice = await page.getByText("Only the first matches in user/*").boundingBox();
+    assert.ok(notice!.y < (await page.getByRole("table").boundingBox())!.y, "it is out of view");
     await page.getByLabel("Find an actor").fill("user/9876");
     await rowOf(page, "user/9876").waitFor();
     assert.equal(await page.getByRole("row").count(), 2);

@@ -1,7 +1,7 @@
 // Chooses the few members of a group that the observer lists, in time linear in the group's size.
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
-import { matchesSearch, splitSearch } from "../../util/search_words.ts";
+import { createExactMatcher, matchesSearch, splitSearch } from "../../util/search_words.ts";
 import { countLosses, HOT_MESSAGES, STUCK_MS, type Usage } from "./usage.ts";
 
 /** A group lists this many of its busiest members, and this many matches for each search. */
@@ -70,11 +70,13 @@ export function chooseMembers<M extends Member>(
   const chosen = new Set([...busiest, ...held, ...stuck, ...lossy, ...hot]);
   for (const search of searches) {
     const words = splitSearch(search);
+    const isExact = createExactMatcher(search);
     let matches = 0;
     for (const member of members) {
       const { name = "", id } = member.cell;
-      const isExact = name === search || id === search || name.endsWith(`/${search}`);
-      if (isExact || matches < MAX_LISTED_MEMBERS && matchesSearch(`${name} ${id}`, words)) {
+      if (
+        isExact(name, id) || matches < MAX_LISTED_MEMBERS && matchesSearch(`${name} ${id}`, words)
+      ) {
         chosen.add(member);
         matches++;
       }

@@ -80,6 +80,7 @@ export function ActorTable(
           onInput={(event) => changeList({ search: event.currentTarget.value })}
         />
       </div>
+      {unlisted && <p key={unlisted} class="empty">{printable(unlisted)}</p>}
       <div
         class="scroller"
         ref={scroller}
@@ -115,7 +116,6 @@ export function ActorTable(
         </div>
       </div>
       {visible.length === 0 && <p class="empty">No actor matches the search.</p>}
-      {unlisted && <p key={unlisted} class="empty">{printable(unlisted)}</p>}
       <StoredMatches store={store} snapshot={snapshot} />
     </section>
   );
