@@ -173,7 +173,7 @@ test("the fault buttons name the peers that they will hit", options, async () =>
   await faults.getByText("Target: peer-3, the tracker.").waitFor();
   await press(page, "crash");
   await page.getByRole("button", { name: /^peer-3, down/ }).waitFor();
-  await faults.getByText("Target: none, with no tracker.").waitFor();
+  await faults.getByText("Target: none, because there is no tracker.").waitFor();
   await press(page, "More faults");
   await faults.getByRole("button", { name: "restart (peer-3)" }).waitFor();
 

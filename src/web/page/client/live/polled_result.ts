@@ -9,10 +9,10 @@ const MAX_POLL_INTERVAL_MS = 60_000;
 
 /**
  * Repeatedly calls a method of the cluster's control socket while the page is visible, and returns
- * the latest result for `params`, and the error of the latest call. By default, the interval is one second.
+ * the latest result for `params`, and the error of the latest call. The interval is one second.
  *
- * @param changeKey any value that changes when the result may be outdated. Passing it enables backoff:
- * the interval doubles after each result, and returns to one second when the value changes.
+ * @param changeKey any value that changes when the result may be outdated. With it, the interval
+ * doubles after each result, and returns to one second when the value changes.
  */
 export function usePolledResult<T>(
   source: LiveSource,

@@ -105,7 +105,7 @@ function Target({ stage }: { readonly stage: PageState }): JSX.Element {
   const tracker = useTargets(stage, (peers) => nameTarget(USUAL_TARGET, peers));
   const role = useTargets(stage, (peers) => {
     const found = highestIn(USUAL_TARGET, peers);
-    if (found === undefined) return ", with no tracker. Select peers.";
+    if (found === undefined) return ", because there is no tracker. Select peers.";
     return `, the ${found.isPaused ? "paused " : ""}tracker. Or select peers.`;
   });
   const selected = listPeers(stage.selectedPeers.value);
