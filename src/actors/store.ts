@@ -24,7 +24,7 @@ export interface Store<T> {
    * Nothing is written.
    * @throws StoreError if the write fails. The actor then crashes, even if it catches the error,
    * because the file may contain either the old or the new value. The write also fails if another
-   * running actor has written to the file, or if the file has changed since it was opened.
+   * running actor has written to the file, or if the file has changed since this actor last read or wrote it.
    */
   set(value: T): Promise<void>;
   /**

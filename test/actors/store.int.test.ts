@@ -42,7 +42,22 @@ test("an edited file may have a byte order mark and CRLF, but must be UTF-8", as
   const path = join(temp.path, "notes.json");
   const start = () => system.spawn(notes, path, { startTimeout: Infinity });
   await writeFile(path, '\ufeff[\r\n"zwei ü"\r\n]\r\n');
-  assert.deepEqual(await (await start()).ask.all(), ["zwei ü"]);
+  const { ask } = (await start()).with({ timeout: Infinity });
+  await ask.add("drei");
+  assert.deepEqual(await ask.all(), ["zwei ü", "drei"]);
   await writeFile(path, '["zwei ü"]', "latin1");
   await assert.rejects(start(), ({ cause }: Error) => cause instanceof StoreError);
+});
+
+test("a write does not overwrite what another system has saved since the last write", async () => {
+  await using temp = await tempDir();
+  await using first = await createSystem({ onCrash: false });
+  await using second = await createSystem();
+  const path = join(temp.path, "notes.json");
+  const options = { startTimeout: Infinity };
+  const early = (await first.spawn(notes, path, options)).with({ timeout: Infinity });
+  await early.ask.add("one");
+  await (await second.spawn(notes, path, options)).with({ timeout: Infinity }).ask.add("two");
+  await assert.rejects(early.ask.add("three"), /the file has changed/);
+  assert.deepEqual(JSON.parse(await readFile(path, "utf8")), ["one", "two"]);
 });
