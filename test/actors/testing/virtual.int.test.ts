@@ -129,6 +129,49 @@ test("Date keeps its class behavior inside and outside a world", async () => {
   assert.deepEqual(look(), [true, true, true, 5, 86_400_000, REAL_YEAR]);
 });
 
+test("Intl.DateTimeFormat without a date formats the virtual time only in an actor", async () => {
+  const formatter = new Intl.DateTimeFormat("en", { year: "numeric", timeZone: "UTC" });
+  const { format } = formatter;
+  const years = () => [format(), formatter.formatToParts()[0]!.value, format(0)].map(Number);
+  assert.deepEqual(await inWorld(1, years), [2024, 2024, 1970]);
+  assert.deepEqual(years(), [REAL_YEAR, REAL_YEAR, 1970]);
+});
+
+test("Temporal.Now reads the virtual time only in an actor", {
+  skip: !("Temporal" in globalThis) && "this runtime has no Temporal",
+}, async () => {
+  const { Now } = Reflect.get(globalThis, "Temporal");
+  const read = () =>
+    [
+      Now.instant(),
+      Now.zonedDateTimeISO().toInstant(),
+      Now.plainDateTimeISO("UTC"),
+      Now.plainDateISO("America/Lima"),
+      Now.plainTimeISO("Asia/Tokyo"),
+    ].map((time) => String(time).replace(/\.\d+|Z/g, ""));
+  const midnight = "2024-01-01T00:00:00";
+  assert.deepEqual(await inWorld(1, read), [...Array(3).fill(midnight), "2023-12-31", "09:00:00"]);
+  assert.equal(Now.plainDateISO("UTC").year, REAL_YEAR);
+});
+
+test("the origin, marks and measures of performance follow the virtual time", async () => {
+  const { timeOrigin } = performance;
+  const readings = await inWorld(1, async () => {
+    const before = performance.now();
+    const { startTime } = performance.mark("start");
+    await promised.setTimeout(60_000);
+    return [
+      performance.timeOrigin,
+      startTime - before,
+      performance.measure("until now", "start").duration,
+      performance.measure("with options", { start: "start" }).duration,
+      performance.measure("with an end", { start: 5, end: 12 }).duration,
+    ].map(Math.round);
+  });
+  assert.deepEqual(readings, [BEGINNING, 0, 60_000, 60_000, 7]);
+  assert.equal(performance.timeOrigin, timeOrigin);
+});
+
 test("the test and its listeners keep real time, and each world has its own clock", async () => {
   await using one = await simulate({ seed: 1 });
   await using other = await simulate({ seed: 2 });

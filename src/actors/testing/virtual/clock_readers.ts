@@ -1,0 +1,87 @@
+// Gives virtual time to the APIs that read the system's clock without `Date` or `performance.now()`.
+
+import { SIMULATION_EPOCH_MS } from "../../simulation/thread_loop.ts";
+import { ENVIRONMENT, type Fn, patchFunctions, wrapFunction } from "./patch.ts";
+
+/** The parts of `Temporal` that this module uses. Older runtimes do not have it. */
+interface TemporalApi {
+  readonly Now: { timeZoneId(): string };
+  readonly Instant: {
+    fromEpochMilliseconds(ms: number): { toZonedDateTimeISO(zone: unknown): ZonedDateTime };
+  };
+}
+
+interface ZonedDateTime {
+  toPlainDateTime(): unknown;
+  toPlainDate(): unknown;
+  toPlainTime(): unknown;
+}
+
+/** Call it only once. */
+export function patchClockReaders(): void {
+  patchTemporal();
+  patchDateTimeFormat();
+  patchTimeline();
+}
+
+function patchTemporal(): void {
+  const temporal = Reflect.get(globalThis, "Temporal") as TemporalApi | undefined;
+  if (temporal === undefined) return;
+  const { Now, Instant } = temporal;
+  const instant = () =>
+    Instant.fromEpochMilliseconds(Math.floor(ENVIRONMENT.getStore()!.clock.wall()));
+  const inZone = (zone: unknown = Now.timeZoneId()): ZonedDateTime =>
+    instant().toZonedDateTimeISO(zone);
+  patchFunctions(Now, {
+    instant,
+    zonedDateTimeISO: (_, zone) => inZone(zone),
+    plainDateTimeISO: (_, zone) => inZone(zone).toPlainDateTime(),
+    plainDateISO: (_, zone) => inZone(zone).toPlainDate(),
+    plainTimeISO: (_, zone) => inZone(zone).toPlainTime(),
+  });
+}
+
+function patchDateTimeFormat(): void {
+  const { prototype } = Intl.DateTimeFormat;
+  const withVirtualDate = (real: Fn): Fn =>
+    function (this: unknown, date = ENVIRONMENT.getStore()?.clock.wall()) {
+      return real.call(this, date);
+    };
+  wrapFunction(prototype, "formatToParts", withVirtualDate);
+
+  // `format` is a getter, which returns the same bound function each time.
+  const formats = new WeakMap<Fn, Fn>();
+  wrapGetter(prototype, "format", (real: Fn) => {
+    if (!formats.has(real)) formats.set(real, withVirtualDate(real));
+    return formats.get(real);
+  });
+}
+
+function patchTimeline(): void {
+  wrapGetter(
+    Object.getPrototypeOf(performance),
+    "timeOrigin",
+    (real: number) => ENVIRONMENT.getStore() === undefined ? real : SIMULATION_EPOCH_MS,
+  );
+  const { mark, measure } = performance as unknown as Record<"mark" | "measure", Fn>;
+  patchFunctions(performance, {
+    mark: ({ environment: { clock } }, name, options) =>
+      mark.call(performance, name, { ...options, startTime: options?.startTime ?? clock.now() }),
+    measure({ environment: { clock }, real }, name, start, end) {
+      const options = typeof start === "string" ? { start } : { ...start };
+      const hasEnd = (end ?? options.end ?? options.duration) !== undefined;
+      return hasEnd ? real() : measure.call(performance, name, { ...options, end: clock.now() });
+    },
+  });
+}
+
+/** Passes each value of the getter `prototype[name]` through `replace`. */
+function wrapGetter<T>(prototype: object, name: string, replace: (real: T) => unknown): void {
+  const real = Object.getOwnPropertyDescriptor(prototype, name)?.get;
+  if (real === undefined) return;
+  Reflect.defineProperty(prototype, name, {
+    get() {
+      return replace(real.call(this));
+    },
+  });
+}
