@@ -83,6 +83,16 @@ test("the diagram has times, marks a crash, and puts a label above its arrow", a
   assert.ok(Number(labelY) < Number(arrowY), `label at ${labelY}, arrow at ${arrowY}`);
 });
 
+test("a lane is red while its actor is down, and orange during another fault", async () => {
+  const listBands = async (verb: string) => {
+    const { page } = await run(`{ at: 40ms, do: ${verb}, who: b, for: 100ms }`);
+    const bands = sectionOf(page, "messages").matchAll(/fill="(#\w+)" fill-opacity="\.3"/g);
+    return [...bands].map(([, color]) => color);
+  };
+  assert.deepEqual(await listBands("crash"), ["#d92d35"]);
+  assert.deepEqual(await listBands("pause"), ["#c2700a"]);
+});
+
 test("the names of the lanes are vertical only if they are too wide", () => {
   const draw = (prefix: string): string => {
     const lines = Array.from({ length: 10 }, (_, seq): TraceLine => {

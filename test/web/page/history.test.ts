@@ -104,6 +104,16 @@ test("History lists the blocked links of a one-way partition with a bridge and a
   assert.deepEqual(drawn, ["1>4", "2>4", "3>2", "3>4", "4>1", "4>2", "4>3"]);
 });
 
+test("History shows a fault without a duration as ongoing only if it lasts until it is undone", () => {
+  const history = new RunHistory(["peer-1"]);
+  const verbs = ["crash", "resign", "registry", "pause", "disk"];
+  history.add(
+    verbs.map((verb, id) => ({ v: 1, seq: id, t: 1, kind: `fault.${verb}`, data: { id } })),
+    2,
+  );
+  assert.deepEqual(history.faults.at(2).map(({ verb }) => verb), ["pause", "disk"]);
+});
+
 test("Pace converts between run time and playback time consistently in both directions", () => {
   const pace = fc.tuple(
     fc.array(fc.integer({ min: 1, max: 50 }), { maxLength: 8 }),
