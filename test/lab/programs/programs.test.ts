@@ -37,6 +37,24 @@ test("await c.do() fails the run, and names c.until.done()", async () => {
   assert.match(checks[0]!.message, /^c\.do\(\) cannot be awaited.*done\(\).*\(programs\.test\./);
 });
 
+// With such a formatter, Deno shows the paths of the frames instead of their URLs.
+test("an error names the program's line, even with a custom formatter of stacks", async (t) => {
+  const { prepareStackTrace } = Error;
+  t.after(() => void Object.assign(Error, { prepareStackTrace }));
+  Error.prepareStackTrace = (error, frames) => [error, ...frames].join("\n    at ");
+  const { checks } = await run(async (c) => await c.do("search"));
+  assert.match(checks[0]!.message, /\(programs\.test\./);
+});
+
+test("c.measure.failover() waits for the next tracker", async () => {
+  const { verdict, checks } = await run(async (c) => {
+    await c.crash(1);
+    const { all } = await c.measure.failover({ within: "10s" });
+    assert.ok(all > 0);
+  });
+  assert.equal(verdict, "pass", JSON.stringify(checks));
+});
+
 test("c.until.event() waits for the event that a function accepts", async () => {
   const result = await run(async (c) => {
     const down = c.until.event("peer.down", { where: ({ data }) => data.peer === "peer-2" });
