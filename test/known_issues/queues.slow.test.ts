@@ -8,21 +8,6 @@ import {
 } from "../keys/queues/slow_keys.ts";
 import { knownIssue } from "../support/known_issue.ts";
 
-knownIssue(
-  "A queue keeps postponing the jobs of a blocked key",
-  { failsWith: /began as number/ },
-  async () => {
-    await using app = await open({ concurrency: 1 }, { hasGroups: true });
-    await app.ask.start(...named(300, { group: "acme", delay: 1_000 }));
-    await app.ask.block(15_000);
-    const names = await app.runsAfter(60_000);
-    assert.equal(names.length, 300);
-    for (const { name } of named(300)) {
-      assert.equal(names.indexOf(name), name, `job ${name} began as number ${names.indexOf(name)}`);
-    }
-  },
-);
-
 knownIssue("Without `group`, job names can get unequal turns", {
   failsWith: /quiet job waited/,
 }, async () => {
@@ -56,7 +41,7 @@ knownIssue(
   },
 );
 
-knownIssue("A queue keeps postponing the jobs of a blocked key", {
+knownIssue("A blocked key with many groups causes excess writes", {
   failsWith: /bytes per job grew/,
 }, async () => {
   const [few, many] = [await measureBytesPerJob(30, 12_000), await measureBytesPerJob(300, 12_000)];

@@ -10,8 +10,9 @@ export class OrderedEntries<T> {
   readonly #entries: Entries<T, string>;
   readonly #prefix: string;
   readonly #first: [id: string, value: T][] = [];
-  /** `#first` has all entries up to this ID. */
+  /** `#first` has all entries up to this ID that have not been skipped. */
   #boundary: string;
+  #skipped = 0;
 
   constructor(entries: Entries<T, string>, prefix: string = "", isEmpty: boolean = false) {
     this.#entries = entries;
@@ -27,6 +28,11 @@ export class OrderedEntries<T> {
   /** Whether {@linkcode first} has all entries. */
   get isComplete(): boolean {
     return this.#boundary === END;
+  }
+
+  /** How many entries {@linkcode skipWhile} has hidden. They may have been deleted since. */
+  get skipped(): number {
+    return this.#skipped;
   }
 
   get needsLoad(): boolean {
@@ -46,18 +52,43 @@ export class OrderedEntries<T> {
     if (page.length < pageSize) this.#boundary = END;
   }
 
+  /**
+   * Hides the matching entries at the start of {@linkcode first} until {@linkcode rewind}, but never
+   * its last entry. They stay stored.
+   */
+  skipWhile(matches: (value: T) => boolean): T[] {
+    const index = this.#first.findIndex(([, value]) => !matches(value));
+    const skipped = this.#first.splice(0, index < 0 ? this.#first.length - 1 : index);
+    this.#skipped += skipped.length;
+    return skipped.map(([, value]) => value);
+  }
+
+  /** Shows the skipped entries again. The range must not change until this has settled. */
+  rewind(pageSize: number): Promise<void> {
+    this.#first.length = 0;
+    this.#boundary = "";
+    this.#skipped = 0;
+    return this.load(pageSize);
+  }
+
   set(id: string, value: T, pageSize: number): void {
     this.#entries.set(this.#prefix + id, value);
     if (id > this.#boundary) return;
     const index = this.#first.findLastIndex(([other]) => other < id) + 1;
     this.#first.splice(index, this.#first[index]?.[0] === id ? 1 : 0, [id, value]);
+    this.trim(pageSize);
+  }
+
+  /** Keeps at most `pageSize` entries in memory. */
+  trim(pageSize: number): void {
     if (this.#first.length <= pageSize) return;
     this.#first.length = pageSize;
     this.#boundary = (this.#first.at(-1) as [string, T])[0];
   }
 
   async has(id: string): Promise<boolean> {
-    if (id <= this.#boundary) return this.#first.some(([other]) => other === id);
+    const isInMemory = id <= this.#boundary && this.#skipped === 0;
+    if (isInMemory) return this.#first.some(([other]) => other === id);
     return await this.#entries.get(this.#prefix + id) !== undefined;
   }
 
