@@ -12,6 +12,8 @@ export class ActorTimers {
   readonly #post: (callback: Callback) => void;
   /** The pending timers with their delays. */
   readonly #running = new Map<Disposable, number>();
+  /** The timers for whose end {@linkcode whenEnded} waits. */
+  #awaited: { readonly timers: Set<Disposable>; readonly listener: () => void } | undefined;
   readonly #sleeping = new Set<(why: Error) => void>();
 
   /** @param post queues a callback in the actor's mailbox */
@@ -25,9 +27,19 @@ export class ActorTimers {
     return this.#sleeping.size > 0;
   }
 
-  /** Returns the delay of a pending timer that was set for at least `minMs`, if there is one. */
-  findDelay(minMs: number): number | undefined {
-    return [...this.#running.values()].find((ms) => ms >= minMs);
+  /** The delay with which the oldest pending timer was set, if there is one. */
+  get pendingDelay(): number | undefined {
+    return this.#running.values().next().value;
+  }
+
+  /** Calls `listener` when all timers that are pending now have ended. Replaces an earlier one. */
+  whenEnded(listener: () => void): void {
+    this.#awaited = { timers: new Set(this.#running.keys()), listener };
+  }
+
+  #noteEnd(timer: Disposable): void {
+    const awaited = this.#awaited;
+    if (awaited?.timers.delete(timer) && awaited.timers.size === 0) awaited.listener();
   }
 
   /** Queues `fn` after `ms`. Disposing of the result cancels it, even if it is already queued. */
@@ -36,11 +48,13 @@ export class ActorTimers {
     const timer = this.#clock.setTimeout(() => {
       this.#running.delete(handle);
       this.#post(() => isCancelled ? undefined : fn());
+      this.#noteEnd(handle);
     }, ms);
     const handle = timerHandle(() => {
       isCancelled = true;
       this.#running.delete(handle);
       timer[Symbol.dispose]();
+      this.#noteEnd(handle);
     });
     this.#running.set(handle, ms);
     return handle;

@@ -124,11 +124,12 @@ describe("a pending timer of a key that stops as idle", () => {
     assert.match(warnings[0], /order\/a .* ctx\.after\(300000\).* state\.alarm or a job/);
   });
 
-  it("causes no warning if it is short or repeats", async () => {
-    assert.deepEqual(await collectWarnings(expire(500), { idleTimeout: 1_000, maxActive: 1 }), []);
-    const tick = (ctx) => void ctx.after(70_000, () => tick(ctx));
-    const ticking = (ctx) => ({ use: () => tick(ctx) });
-    assert.deepEqual(await collectWarnings(ticking, { idleTimeout: 100_000 }), []);
+  it("causes a warning even if it is short, or if another timer has set it", async () => {
+    const evicted = await collectWarnings(expire(500), { idleTimeout: 1_000, maxActive: 1 });
+    assert.match(evicted.join(), /ctx\.after\(500\)/);
+    const twoSteps = (ctx) => ({ use: () => void ctx.after(700, () => ctx.after(600, () => {})) });
+    const expired = await collectWarnings(twoSteps, { idleTimeout: 1_000 });
+    assert.match(expired.join(), /ctx\.after\(600\)/);
   });
 
   it("causes no warning if onTerminate disposes of it", async () => {
