@@ -156,6 +156,13 @@ export class Changes {
     }
   }
 
+  /** Whether these changes concern an entry within `range`. */
+  affects(range: EntryRange): boolean {
+    const overlay: Overlay = { isCleared: false, entries: new Map() };
+    this.addTo(overlay, range);
+    return overlay.isCleared || overlay.entries.size > 0;
+  }
+
   toCommit(row: Commit["row"]): Commit {
     this.beforeCommit?.(this);
     const commit: { -readonly [Field in keyof Commit]: Commit[Field] } = { row };

@@ -4,7 +4,7 @@ import type { Entries } from "../../actors/entries.ts";
 import { parseFrozen, toJson } from "../../actors/codec/json.ts";
 import { InvalidOptionError } from "../../actors/errors.ts";
 import { checkKeys, checkNumber } from "../../actors/validate.ts";
-import { applyOverlay, type Overlay } from "./changes.ts";
+import { applyOverlay, type Changes, type Overlay } from "./changes.ts";
 import { decodeId, encodeId, idAfter, toBounds } from "../storage/entry_ids.ts";
 import { mayBeTruncated, readUnchanged } from "../storage/entry_pages.ts";
 import { ENTRIES_METHOD } from "../../actors/key_protocol/storage.ts";
@@ -27,7 +27,9 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
   async get(id: Id): Promise<T | undefined> {
     const collection = this.#name;
     const from = encodeId(id);
-    for (const changes of this.#transactions.listVisibleChanges()) {
+    const affectsRead = (changes: Changes): boolean =>
+      changes.findEntry(collection, from) !== undefined;
+    for (const changes of this.#transactions.listVisibleChanges(affectsRead)) {
       const value = changes.findEntry(collection, from);
       if (value !== undefined) return value === null ? undefined : decodeValue(value);
     }
@@ -63,7 +65,8 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
     const limit = Math.min(wanted, MAX_LISTED_ENTRIES + 1);
     const range = { collection: this.#name, from, to, reverse, limit };
     const overlay: Overlay = { isCleared: false, entries: new Map() };
-    for (const changes of this.#transactions.listVisibleChanges().reverse()) {
+    const affectsRead = (changes: Changes): boolean => changes.affects(range);
+    for (const changes of this.#transactions.listVisibleChanges(affectsRead).reverse()) {
       changes.addTo(overlay, range);
     }
     const stored = await readUnchanged((rest) => this.#read(rest), range, overlay, mayBeTruncated);
