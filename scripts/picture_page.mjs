@@ -10,7 +10,7 @@ import { chromium } from "playwright-core";
 import { root } from "./files.mjs";
 
 /** The URL fragment for the screenshot: a new tracker sends heartbeats during a partition. */
-const MOMENT = "#story=wall&t=415";
+const MOMENT = "#story=wall&t=444";
 
 const folder = mkdtempSync(join(tmpdir(), "troupe-picture-"));
 const browser = await chromium.launch({
