@@ -15,7 +15,15 @@ import type { NodeBase } from "./node_base.ts";
 
 type Resolver = Pick<Sender, "resolve">;
 
-interface WaitingTell extends UnsentTell {
+/** Sends a tell whose receiver is known. */
+export type SendTell = (options: NamedCallOptions) => void;
+
+export interface RelayedTell extends UnsentTell {
+  /** Decides when the tell leaves, once the name has an owner. By default, it leaves at once. */
+  readonly relay?: ((to: ActorId, options: NamedCallOptions, send: SendTell) => void) | undefined;
+}
+
+interface WaitingTell extends RelayedTell {
   readonly sequence: number;
 }
 
@@ -69,14 +77,14 @@ export class WaitingTells {
    *
    * @throws StashFullError if too many tells wait for the name
    */
-  add(resolver: Resolver, by: TellOrigin | undefined, name: string, tell: UnsentTell): void {
+  add(resolver: Resolver, by: TellOrigin | undefined, name: string, tell: RelayedTell): void {
     const queue = this.#queues.get(name);
     if (queue !== undefined && isFull(queue)) {
       throw new StashFullError(name, tell.method, queue.count);
     }
-    const { method, args, options } = tell;
+    const { method, args, options, relay } = tell;
     const source = { lane: `${by?.id} ${by?.state}`, resolver, by };
-    this.#enqueue(name, source, { method, args, options, sequence: numberTell() });
+    this.#enqueue(name, source, { method, args, options, relay, sequence: numberTell() });
   }
 
   /**
@@ -160,12 +168,17 @@ export class WaitingTells {
     }
     const to = owner ?? placeholderId(name);
     const isKeyed = this.#base.names.isKeyed(name);
-    for (const { method, args, options, sequence } of this.#close(batch)) {
-      try {
-        this.#out.tell(by, to, method, args, isKeyed ? addKey(name, options) : options, sequence);
-      } catch {
-        this.#base.deadLetter(to, method, "not_cloneable");
-      }
+    for (const { method, args, options, relay, sequence } of this.#close(batch)) {
+      const send: SendTell = (options) => {
+        try {
+          this.#out.tell(by, to, method, args, options, sequence);
+        } catch {
+          this.#base.deadLetter(to, method, "not_cloneable");
+        }
+      };
+      const routed = isKeyed ? addKey(name, options) : options;
+      if (relay === undefined) send(routed);
+      else relay(to, routed, send);
     }
   }
 

@@ -6,13 +6,14 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { offAbort, onAbort } from "../../actors/cell/lifetime.ts";
 import { transfersOfCall } from "../../actors/codec/transfer.ts";
-import { AskAbortedError, AskTimeoutError, NoProcError } from "../../actors/mod.ts";
+import { type ActorId, AskAbortedError, AskTimeoutError, NoProcError } from "../../actors/mod.ts";
+import type { RelayedTell, SendTell } from "../../actors/node/waiting_tells.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../../actors/options.ts";
 import type { NamedCallOptions, Sender } from "../../actors/refs/make_ref.ts";
 import { combineLinkFaults } from "../../actors/runtime/core/faults/links.ts";
 import { ruleFor, type Traffic } from "../../actors/runtime/core/faults/message_rule.ts";
 import type { HostedFaults } from "../../actors/runtime/core/faults/system_faults.ts";
-import type { LinkFault } from "../../actors/runtime/mod.ts";
+import type { FaultTarget, LinkFault } from "../../actors/runtime/mod.ts";
 import { constant } from "../../actors/simulation/network/latency.ts";
 import { SimulatedLink } from "../../actors/simulation/network/link.ts";
 import type { EndFault } from "../run/faults/inject.ts";
@@ -162,15 +163,35 @@ export class ClientNetwork implements Disposable {
     if (lost !== undefined) sent.lose(lost);
   }
 
+  /**
+   * If the receiver exits while the tell is on the link, the tell becomes a dead letter. It would
+   * otherwise reach the name's next owner after the tells that followed it.
+   */
+  #tell(call: RoutedCall, to: ActorId, options: NamedCallOptions, send: SendTell): void {
+    const { isByName: _isByName, ...direct } = options;
+    let isDelayed = false;
+    this.#sendRequest(call, () => {
+      send(isDelayed && this.#faults.findRunning(to) === undefined ? direct : options);
+    });
+    isDelayed = true;
+  }
+
+  /** A name can also resolve to an actor that is still starting, or that has just exited. */
+  #findReceiver(to: ActorId, { name, isByName }: NamedCallOptions): FaultTarget | undefined {
+    return this.#faults.findRunning(to) ??
+      (isByName && this.#faults.actors().find((actor) => actor.name === name));
+  }
+
   /** All refs of the main thread's code share `sender`, however a client got them. */
   #intercept(sender: Sender): void {
     const [ask, tell] = [sender.ask.bind(sender), sender.tell.bind(sender)];
+    const tellAfterLookup = sender.tellAfterLookup.bind(sender);
     const route = (
+      client: string | undefined,
       kind: ClientCall["kind"],
       ...[to, method, args, options]: Parameters<Sender["tell"]>
     ) => {
-      const client = this.#current.getStore();
-      const server = client === undefined ? undefined : this.#faults.findRunning(to);
+      const server = client === undefined ? undefined : this.#findReceiver(to, options);
       if (client === undefined || !isServer(server)) return undefined;
       // The caller could change the arguments while the message is on its way.
       const isMutable = Array.isArray(args) && transfersOfCall(args, options.transfer).length === 0;
@@ -180,12 +201,26 @@ export class ClientNetwork implements Disposable {
       return { kind, client, server: name, thread, method, args: values, sealed };
     };
     sender.tell = (to, method, args, options) => {
-      const call = route("tell", to, method, args, options);
+      const call = route(this.#current.getStore(), "tell", to, method, args, options);
       if (call === undefined) return tell(to, method, args, options);
-      this.#sendRequest(call, () => tell(to, method, call.sealed, options));
+      this.#tell(call, to, options, (options) => tell(to, method, call.sealed, options));
+    };
+    // Several clients' tells can share a lookup, so its result does not arrive in their contexts.
+    sender.tellAfterLookup = (name, unsent) => {
+      const client = this.#current.getStore();
+      const relayed: RelayedTell = {
+        ...unsent,
+        relay: (to, options, send) => {
+          const call = route(client, "tell", to, unsent.method, unsent.args, options);
+          if (call === undefined) send(options);
+          else this.#tell(call, to, options, send);
+        },
+      };
+      tellAfterLookup(name, relayed);
     };
     const askThroughLinks: Sender["ask"] = (to, method, args, options, spent = 0) => {
-      const call = options.signal?.aborted ? undefined : route("ask", to, method, args, options);
+      const client = options.signal?.aborted ? undefined : this.#current.getStore();
+      const call = route(client, "ask", to, method, args, options);
       if (call === undefined) return ask(to, method, args, options, spent);
       return this.#ask(call, options, spent, () => ask(to, method, call.sealed, options, spent));
     };

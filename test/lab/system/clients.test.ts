@@ -68,3 +68,40 @@ test("an operation whose outcome is unknown stays in the history", async () => {
   assert.ok(listData(lines, "lab.operation").some(({ result }) => result === "outcome unknown"));
   assert.equal(stats.samples!["operation.time"]!.unfinished.length, 1);
 });
+
+test("an ask that waits for a restart crosses its client's link", async () => {
+  const { lines } = await run(`
+params: { timeout: 500 }
+faults:
+  - { at: 0ms, do: crash, who: s1, for: 100ms }
+  - { at: 0ms, do: partition, groups: [[client 2], [s1]], for: 1s }`);
+  const first = listData(lines, "lab.operation").find(({ client }) => client === "client 2")!;
+  assert.ok(first.t >= 1_000, `client 2 got a reply at ${first.t} ms`);
+});
+
+/** Returns the numbers that the server received from each of the two clients. */
+async function listTold(...faults: string[]): Promise<number[][]> {
+  const { lines } = await runSystem("./telling.ts", `until: 1s\nfaults: [${faults.join(", ")}]`);
+  const received = listData(lines, "received");
+  return [1, 2].map((id) =>
+    received.filter(({ client }) => client === id).map(({ n }) => Number(n))
+  );
+}
+
+const ALL_TOLD = Array.from({ length: 30 }, (_, i) => i + 1);
+const RESTART = "{ at: 100ms, do: crash, who: s1, for: 100ms }";
+
+test("a tell that waits for a name crosses its client's link", async () => {
+  assert.deepEqual(await listTold(), [ALL_TOLD, ALL_TOLD]);
+  const partition = "{ at: 0ms, do: partition, groups: [[client 2], [s1]] }";
+  assert.deepEqual(await listTold(partition), [ALL_TOLD, []]);
+  assert.deepEqual((await listTold(partition, RESTART))[1], []);
+});
+
+test("a client's held tells keep their order across a restart of the server", async () => {
+  const hold = "{ at: 0ms, do: link, who: clients, to: s1, hold: true, for: 500ms }";
+  for (const told of await listTold(hold, RESTART)) {
+    assert.deepEqual(told, told.toSorted((a, b) => a - b));
+    assert.equal(told.at(-1), 30);
+  }
+});
