@@ -62,6 +62,15 @@ test("an allowed error is a note of the summary and of fuzz", async () => {
   assert.equal(coverage.warnings()[0], note);
 });
 
+test("fuzz does not count a failed run as inconclusive", async () => {
+  const { result } = await runChain({});
+  const checks = [{ check: "work", verdict: "inconclusive", message: "it shut down" }] as const;
+  const coverage = new FuzzCoverage();
+  coverage.add({ ...result, checks, verdict: "fail", seed: "1" });
+  coverage.add({ ...result, checks, verdict: "inconclusive", seed: "2" });
+  assert.equal(coverage.warnings().at(-1), "1 of 2 runs inconclusive (seed 2, work: it shut down)");
+});
+
 test("no-errors fails once for an error in a method or a timer, and points at the exit", async () => {
   for (const pooled of [false, true]) {
     for (const mistake of ["typo", "timer"] as const) {
