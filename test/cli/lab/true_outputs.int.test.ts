@@ -1,12 +1,13 @@
 // What the lab's commands print and save: no escape code, no private folder, no unmeasured figure.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { cp, readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { test } from "node:test";
 import { moduleUrl } from "../../../src/actor.ts";
 import { findRun, RunFolder } from "../../../src/lab/run_folder/read.ts";
 import { findMetric } from "../../../src/lab/statistics/mod.ts";
+import { root } from "../../root.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { run } from "../fake_io.ts";
 
@@ -101,4 +102,22 @@ test("a run in the form of 0.11.0 opens with its verdict, its caveats and true t
   assert.deepEqual(read!.stats.downloads, { done: 1, failed: 1, running: 2, bytes: 9 });
   assert.deepEqual(findMetric("downloads.failed").samples(read!), { values: [], unfinished: [1] });
   assert.deepEqual(await folder.summary(), { v: 1, verdict: "pass", checks: [], system: {} });
+});
+
+test("a fuzz run that 0.11.0 saved with its random faults opens, and replays", async () => {
+  await using lab = await createProject({
+    "counter.mjs": `import { actor, child, supervisor } from "${ACTORS}";
+const start = actor(() => ({ add() {} }));
+export const root = supervisor({}, [child({ id: "counter", name: "counter", start })]);
+export const checks = { steady: () => false };`,
+  });
+  const saved = join(root(), "test", "cli", "lab", "saved_with_random_faults");
+  await cp(saved, join(lab.dir.path, ".troupe", "runs"), { recursive: true });
+  assert.match((await lab.troupe("show fuzz-1")).stdout, /FAIL +steady/);
+  const report = await lab.troupe("report fuzz-1");
+  assert.deepEqual([report.code, report.stderr], [0, ""]);
+  assert.match(await readFile(report.stdout.trim(), "utf8"), /the check returned false/);
+  const { code, stdout, stderr } = await lab.troupe("replay fuzz-1");
+  assert.deepEqual([code, stderr], [1, ""]);
+  assert.match(stdout, /crash counter[^]*FAIL +steady[^]*it was saved by troupe 0\.11\.0/);
 });
