@@ -22,6 +22,22 @@ it("the messages that init queues precede the calls that waited for a restart", 
   assert.deepEqual(steps, ["told", "posted", "first", "second"]);
 });
 
+for (const strategy of ["one_for_all", "rest_for_one"]) {
+  it(`after a ${strategy} restart, a call to a terminated child fails at once`, async () => {
+    const start = actor(() => ({ ping: () => "pong" }));
+    const root = supervisor({ strategy }, ["a", "b"].map((id) => child({ id, name: id, start })));
+    await using world = await simulate({ seed: 1, root });
+    await world.faults.crash("a");
+    await world.advance(100);
+    const { ask } = world.registry.via("b");
+    assert.equal(await ask.ping(), "pong");
+    await world.registry.via("troupe.root").ask.terminateChild("b");
+    const askedAt = world.system.now();
+    await assert.rejects(ask.ping(), { code: "noproc" });
+    assert.ok(world.system.now() - askedAt < 100);
+  });
+}
+
 it("shared threads are balanced after one of them has crashed", async () => {
   const start = actor((ctx) => ({
     thread: () => nodeOf(ctx.self.id),

@@ -270,6 +270,26 @@ describe("keyed()", () => {
     assert.deepEqual(await ada.ask.request(), { from: undefined, meta: {} });
   });
 
+  it("lets no tell overtake an ask that waits for the router's restart", async () => {
+    const log: string[] = [];
+    await using world = await simulate({ seed: 1, onCrash: false });
+    await world.spawn(supervisor({ strategy: "one_for_all" }, [
+      child({ id: "db", name: "db", start: actor(() => ({})) }),
+      keyed({ name: "cart", start: defineCart(log) }),
+    ]));
+    const ada = world.registry.via<Cart>("cart/ada");
+    await ada.ask.key();
+    // This tell keeps the stopping router open.
+    ada.tell.work(100);
+    await world.system.kill(await world.registry.waitFor("db"));
+    await world.advance(20);
+    const asked = ada.ask.add("asked");
+    ada.tell.add("told");
+    await asked;
+    await world.advance(100);
+    assert.deepEqual(log, ["start ada", "stop ada", "start ada", "ada asked", "ada told"]);
+  });
+
   for (const placement of ["local", "thread"] as const) {
     costly.test(`keeps the order of a ${placement} actor's asks while its supervisor restarts it`, async () => {
       const client = actor((ctx: ActorContext) => ({

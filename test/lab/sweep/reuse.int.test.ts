@@ -117,6 +117,16 @@ test("--reuse runs a system again that loaded an actor module by a computed path
   assert.match(stderr, /marked their folders with stale\.txt/);
 });
 
+test("--reuse finishes if only its check of a saved run loads a computed path", async () => {
+  await using dir = await createProject({
+    "system.mjs": FILES["system.mjs"].replace("${params.part}.mjs", "${params.part}.${'mjs'}"),
+  });
+  await troupe(dir, SWEEP);
+  const { code, stdout } = await troupe(dir, `${SWEEP} --reuse`, (run) => run === 1 && "load part");
+  assert.equal(code, 0);
+  assert.match(stdout, /^Reused 0 of 8/m);
+});
+
 test("--reuse says why it ignores saved results", async () => {
   await using first = await createProject();
   await troupe(first, "run s.yaml --runs 3");

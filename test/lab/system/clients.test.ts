@@ -98,6 +98,14 @@ test("a tell that waits for a name crosses its client's link", async () => {
   assert.deepEqual((await listTold(partition, RESTART))[1], []);
 });
 
+test("the trace marks the second copy of a client's message as a duplicate", async () => {
+  const fault = "{ at: 0ms, do: link, who: client 1, to: s1, duplicate: 100% }";
+  const { lines } = await runSystem("./telling.ts", `until: 1s\nfaults: [${fault}]`);
+  const duplicates = listData(lines, "lab.message").map(({ text }) => String(text))
+    .filter((text) => text.endsWith(" (duplicate)"));
+  assert.deepEqual(duplicates, ALL_TOLD.map((n) => `tells s1: put(1, ${n}) (duplicate)`));
+});
+
 test("a client's held tells keep their order across a restart of the server", async () => {
   const hold = "{ at: 0ms, do: link, who: clients, to: s1, hold: true, for: 500ms }";
   for (const told of await listTold(hold, RESTART)) {

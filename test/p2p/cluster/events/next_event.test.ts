@@ -49,6 +49,15 @@ test("nextEvent() rejects with the error of `where`, and stops listening", async
   assert.equal(calls, 1);
 });
 
+test("nextEvent() rejects an async `where`, whose promise would match any event", async () => {
+  await using cluster = await start();
+  const where = () => Promise.resolve(false);
+  await assert.rejects(nextEvent(cluster, "*", { where } as never), {
+    code: "invalid_option",
+    message: /a synchronous function/,
+  });
+});
+
 test("nextEvent() rejects invalid arguments", async () => {
   await using cluster = await start();
   for (const options of [{ within: 5 }, { where: "peer-1" }, { timeout: "1s" }, { signal: 1 }]) {

@@ -46,6 +46,23 @@ test("patterns in a subfolder's rules file apply below it as in Git, and overrid
   ]);
 });
 
+test("the default patterns cost no disk calls in folders with ordinary names", async () => {
+  const clock = virtualClock();
+  const probed: string[] = [];
+  const ignoresCase = (folder: string) => {
+    probed.push(folder);
+    return Promise.resolve(false);
+  };
+  const disk = Object.assign(new MemoryDisk(clock), { ignoresCase });
+  for (const name of ["docs/plan.txt", "photos/a.jpg", "photos/Thumbs.db"]) {
+    disk.put(`/top/${name}`, new Uint8Array());
+  }
+  const rules = new IgnoreRules(disk);
+  const { files } = await clock.run(scanFolder({ disk, clock }, "/top", { rules }));
+  assert.deepEqual(files.map(({ name }) => name), ["docs/plan.txt", "photos/a.jpg"]);
+  assert.deepEqual(probed, ["/top/photos"]);
+});
+
 test("a rules file has the same effect with a byte order mark and with any line endings", async () => {
   const text = "geheim\n# für mich\n\nprivé.txt  \n";
   const saved = [
