@@ -31,8 +31,8 @@ test("some links are slower than a timeout in both directions, and they change",
         `${fault.who} ${fault.peer}`
       );
     const [early, late] = [slowAt(0), slowAt(DURATION_MS - 1)];
-    assert.ok(early.length > 0 && new Set(early).size < 5 * 4, "only some links are slow");
-    assert.ok(early.every((link) => early.includes(link.split(" ").reverse().join(" "))));
+    assert.ok(early.length > 0 && early.length < 5 * 4 / 2, "only some links are slow");
+    assert.ok(faults.every(({ fault }) => fault.both));
     assert.notDeepEqual(late, early);
   }
   assert.ok(seeds.flat().some(({ fault }) => fault.jitter > TIMEOUT_MS));

@@ -239,6 +239,18 @@ describe("a scheduled fault", () => {
     }, { failOnError: true });
   });
 
+  it("affects the replies too, if it has both directions", async () => {
+    for (const both of [false, true]) {
+      const fault = { do: "loss", who: "proxy", peer: "echo", both, for: 100 } as const;
+      await run({ ...fault, before: "echo: ask echo", nth: 1 }, async (world) => {
+        const target = (await world.registry.whereis<Echo>("echo"))!;
+        const ref = await world.spawn(proxy, target, { name: "proxy", placement: "thread" });
+        const answer = await ref.with({ timeout: 50 }).ask.echo().catch(({ code }) => code);
+        assert.equal(answer, both ? "timeout" : "echo");
+      });
+    }
+  });
+
   it("excuses a restart limit, unless the actor's own error caused the restarts", async () => {
     const test: SeedTest = async (world) => {
       await callEcho(world).catch(() => {});

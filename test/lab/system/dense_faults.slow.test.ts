@@ -63,7 +63,7 @@ test("fuzzing finds a reply before a write, and shrink() finds it again in a sho
 
 test("a correct system passes dense faults, which spare neverCrash and replay exactly", async () => {
   const plan = await planLedger({ neverCrash: ["writer"] });
-  const { results, coverage } = await fuzzSeeds(plan, 25);
+  const { results, coverage } = await fuzzSeeds(plan, 35);
   assert.deepEqual(new Set(results.map(({ verdict }) => verdict)), new Set(["pass"]));
   const crashes = results.flatMap(({ fired }) => fired).filter(({ verb }) => verb === "crash");
   assert.deepEqual(new Set(crashes.flatMap(({ peers }) => peers)), new Set(["ledger"]));

@@ -17,8 +17,8 @@ type Range = readonly [least: number, greatest: number];
 const SLOW_LINKS_SHARE = 0.7;
 /** The range of the fraction of the links that are slow at once. */
 const SLOW_FRACTION = [0.3, 0.6] as const;
-/** The range of how often other links become the slow ones during a run. */
-const SLOW_TURNS = [4, 12] as const;
+/** The range of the mean time for which a link stays slow, as a multiple of its jitter. */
+const SLOW_TIME = [1.5, 5] as const;
 
 /** Returns the series that make some or all links slow or lossy throughout the run. */
 export function drawBadNetwork(random: Random, setting: SeriesSetting): FaultSeries[] {
@@ -32,7 +32,9 @@ export function drawBadNetwork(random: Random, setting: SeriesSetting): FaultSer
 function drawJitter(random: Random, setting: SeriesSetting, factors: Range): number {
   const { profile: { timers, durationMs }, maxDuration } = setting;
   const longest = Math.ceil(durationMs / 8);
-  const short = timers.filter((ms) => ms <= longest);
+  // Even a short run can reach the shortest timer.
+  const limit = Math.max(longest, Math.min(...timers, durationMs / 2));
+  const short = timers.filter((ms) => ms <= limit);
   const scale = short.length > 0 && random.next() < 0.9
     ? pick(random, short)
     : logUniform(random, Math.ceil(longest / 16), longest);
@@ -65,19 +67,17 @@ function drawSlowLinks(random: Random, setting: SeriesSetting): FaultSeries[] {
   const links = threads * (threads - 1) / 2;
   const most = countDensestSeries(profile);
   const wanted = links * drawWithin(random, SLOW_FRACTION);
-  // Each turn of each series takes two faults, which a large system must not multiply.
-  const length = Math.ceil(Math.min(wanted, most / (2 * SLOW_TURNS[0])));
+  const length = Math.ceil(Math.min(wanted, most / 4));
   const jitter = drawJitter(random, setting, [1, 2]);
-  const turns = Math.min(logUniform(random, ...SLOW_TURNS), most / (2 * length));
-  const longest = Math.min(maxDuration, 2 * profile.durationMs / turns);
+  const turns = Math.ceil(most / length);
+  const mean = Math.max(jitter * drawWithin(random, SLOW_TIME), profile.durationMs / turns);
   return Array.from(
     { length },
     () =>
-      oneAfterAnother(random, Math.ceil(2 * turns), longest, (ms) => {
-        const { name, thread } = pick(random, actors);
-        const other = pick(random, actors.filter((actor) => actor.thread !== thread)).name;
-        const fault = { do: "delay", jitter, for: ms } as const;
-        return [{ ...fault, who: name, peer: other }, { ...fault, who: other, peer: name }];
+      oneAfterAnother(random, 2 * turns, Math.min(maxDuration, 2 * mean), (ms) => {
+        const { name: who, thread } = pick(random, actors);
+        const peer = pick(random, actors.filter((actor) => actor.thread !== thread)).name;
+        return [{ do: "delay", who, peer, both: true, jitter, for: ms }];
       }),
   );
 }

@@ -53,6 +53,8 @@ export interface ScheduledFault {
   readonly except?: readonly string[];
   /** For a network fault, the actor at the other end of the link. Default: all other actors. */
   readonly peer?: string;
+  /** For `delay` and `loss`, whether the opposite direction is affected too. Default: false. */
+  readonly both?: boolean;
   /** For a partition, further actors on the side of `who`. Default: none. */
   readonly alongside?: readonly string[];
   /** For `loss`, the fraction of the messages that are dropped, from 0 to 1. Default: 1. */
@@ -87,6 +89,7 @@ const FAULT_KEYS = Object.keys(
     who: 1,
     except: 1,
     peer: 1,
+    both: 1,
     alongside: 1,
     share: 1,
     jitter: 1,
@@ -163,7 +166,9 @@ export function toLinkRule({ do: kind, share = 1, jitter }: FaultAction): LinkFa
 export function describeScheduledFault(fault: ScheduledFault): string {
   const { peer = "all other actors", alongside = [], share, jitter } = fault;
   const who = fault.who === EVERY_ACTOR ? "every actor" : [fault.who, ...alongside].join(", ");
-  const messages = `messages from ${who} to ${peer}`;
+  const messages = fault.both
+    ? `messages between ${who} and ${peer}`
+    : `messages from ${who} to ${peer}`;
   const delayed = jitter === undefined ? messages : `${messages} by up to ${jitter} ms`;
   const action = {
     pause: `pause ${who}`,
