@@ -16,7 +16,7 @@ import type { NodeBase } from "./node_base.ts";
 type Resolver = Pick<Sender, "resolve">;
 
 /** Sends a tell whose receiver is known. */
-export type SendTell = (options: NamedCallOptions) => void;
+export type SendTell = (args: UnsentTell["args"], options: NamedCallOptions) => void;
 
 export interface RelayedTell extends UnsentTell {
   /** Decides when the tell leaves, once the name has an owner. By default, it leaves at once. */
@@ -169,7 +169,7 @@ export class WaitingTells {
     const to = owner ?? placeholderId(name);
     const isKeyed = this.#base.names.isKeyed(name);
     for (const { method, args, options, relay, sequence } of this.#close(batch)) {
-      const send: SendTell = (options) => {
+      const send: SendTell = (args, options) => {
         try {
           this.#out.tell(by, to, method, args, options, sequence);
         } catch {
@@ -177,7 +177,7 @@ export class WaitingTells {
         }
       };
       const routed = isKeyed ? addKey(name, options) : options;
-      if (relay === undefined) send(routed);
+      if (relay === undefined) send(args, routed);
       else relay(to, routed, send);
     }
   }

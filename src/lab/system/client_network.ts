@@ -5,11 +5,12 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { offAbort, onAbort } from "../../actors/cell/lifetime.ts";
+import { EncodedArgs } from "../../actors/codec/encode.ts";
 import { transfersOfCall } from "../../actors/codec/transfer.ts";
 import { type ActorId, AskAbortedError, AskTimeoutError, NoProcError } from "../../actors/mod.ts";
 import type { RelayedTell, SendTell } from "../../actors/node/waiting_tells.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../../actors/options.ts";
-import type { NamedCallOptions, Sender } from "../../actors/refs/make_ref.ts";
+import type { NamedCallOptions, Sender, UnsentTell } from "../../actors/refs/make_ref.ts";
 import { combineLinkFaults } from "../../actors/runtime/core/faults/links.ts";
 import { ruleFor, type Traffic } from "../../actors/runtime/core/faults/message_rule.ts";
 import type { HostedFaults } from "../../actors/runtime/core/faults/system_faults.ts";
@@ -29,6 +30,8 @@ import {
 import type { ClientCall, ClientTrace } from "./client_trace.ts";
 
 const NO_LATENCY = constant(0);
+
+type Arguments = UnsentTell["args"];
 
 /** The run's clock, in milliseconds since its start. */
 interface RunClock {
@@ -52,6 +55,7 @@ interface ActiveFault {
 /** A call of a client to an actor on a worker thread. */
 interface RoutedCall extends ClientCall {
   readonly thread: string;
+  readonly sealed: Arguments;
 }
 
 /** Applies link faults and partitions to the calls that clients make, and to their replies. */
@@ -157,9 +161,10 @@ export class ClientNetwork implements Disposable {
     return ruleFor(link.rules, traffic).blocked ? "blocked" : "lost";
   }
 
-  #sendRequest(call: RoutedCall, send: () => void): void {
+  #sendRequest(call: RoutedCall, send: (args: Arguments) => void): void {
     const sent = this.#trace.sending(call);
-    const lost = this.#transmit(call, true, () => sent.deliver(send));
+    const deliver = (): void => sent.deliver(() => send(copyArguments(call.sealed)));
+    const lost = this.#transmit(call, true, deliver);
     if (lost !== undefined) sent.lose(lost);
   }
 
@@ -170,8 +175,8 @@ export class ClientNetwork implements Disposable {
   #tell(call: RoutedCall, to: ActorId, options: NamedCallOptions, send: SendTell): void {
     const { isByName: _isByName, ...direct } = options;
     let isDelayed = false;
-    this.#sendRequest(call, () => {
-      send(isDelayed && this.#faults.findRunning(to) === undefined ? direct : options);
+    this.#sendRequest(call, (args) => {
+      send(args, isDelayed && this.#faults.findRunning(to) === undefined ? direct : options);
     });
     isDelayed = true;
   }
@@ -203,7 +208,7 @@ export class ClientNetwork implements Disposable {
     sender.tell = (to, method, args, options) => {
       const call = route(this.#current.getStore(), "tell", to, method, args, options);
       if (call === undefined) return tell(to, method, args, options);
-      this.#tell(call, to, options, (options) => tell(to, method, call.sealed, options));
+      this.#tell(call, to, options, (args, options) => tell(to, method, args, options));
     };
     // Several clients' tells can share a lookup, so its result does not arrive in their contexts.
     sender.tellAfterLookup = (name, unsent) => {
@@ -212,7 +217,7 @@ export class ClientNetwork implements Disposable {
         ...unsent,
         relay: (to, options, send) => {
           const call = route(client, "tell", to, unsent.method, unsent.args, options);
-          if (call === undefined) send(options);
+          if (call === undefined) send(unsent.args, options);
           else this.#tell(call, to, options, send);
         },
       };
@@ -222,7 +227,7 @@ export class ClientNetwork implements Disposable {
       const client = options.signal?.aborted ? undefined : this.#current.getStore();
       const call = route(client, "ask", to, method, args, options);
       if (call === undefined) return ask(to, method, args, options, spent);
-      return this.#ask(call, options, spent, () => ask(to, method, call.sealed, options, spent));
+      return this.#ask(call, options, spent, (args) => ask(to, method, args, options, spent));
     };
     sender.ask = (...args) => {
       try {
@@ -238,7 +243,7 @@ export class ClientNetwork implements Disposable {
     call: RoutedCall,
     { timeout = DEFAULT_ASK_TIMEOUT, signal }: NamedCallOptions,
     spent: number,
-    send: () => Promise<unknown>,
+    send: (args: Arguments) => Promise<unknown>,
   ): Promise<unknown> {
     const { server, method } = call;
     let timer: Disposable | undefined;
@@ -253,8 +258,8 @@ export class ClientNetwork implements Disposable {
         const lost = this.#transmit(call, false, () => received.deliver(settle));
         if (lost !== undefined) received.lose(lost);
       };
-      this.#sendRequest(call, () =>
-        send().then(
+      this.#sendRequest(call, (args) =>
+        send(args).then(
           (value) => reply(() => resolve(value)),
           (error) => isNoReply(error) ? reject(error) : reply(() => reject(error)),
         ));
@@ -267,6 +272,14 @@ export class ClientNetwork implements Disposable {
   [Symbol.dispose](): void {
     this.#current.disable();
   }
+}
+
+/** A link can duplicate a message, and the receiver may change the arguments of each copy. */
+function copyArguments(args: Arguments): Arguments {
+  if (Array.isArray(args)) return args;
+  const { value, transfer, inlineAt } = args.encoded;
+  if (transfer.length > 0 || inlineAt !== undefined) return args;
+  return new EncodedArgs({ ...args.encoded, value: structuredClone(value) });
 }
 
 /** Returns whether the runtime ended the call, which no link fault prevents. */

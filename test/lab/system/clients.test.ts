@@ -104,6 +104,7 @@ test("the trace marks the second copy of a client's message as a duplicate", asy
   const duplicates = listData(lines, "lab.message").map(({ text }) => String(text))
     .filter((text) => text.endsWith(" (duplicate)"));
   assert.deepEqual(duplicates, ALL_TOLD.map((n) => `tells s1: put(1, ${n}) (duplicate)`));
+  assert.deepEqual(listData(lines, "lab.message").filter(({ undelivered }) => undelivered), []);
 });
 
 test("a client's held tells keep their order across a restart of the server", async () => {
