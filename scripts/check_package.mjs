@@ -242,7 +242,7 @@ function checkInstallations(tarball) {
   const warned = [...output.matchAll(/^warning\[([^\]]+)\][^]*?-->\s*\S*\/(src\/\S+?\.ts):/gm)]
     .map(([, rule, file]) => `${rule} ${file}`).sort();
   const knownImports = [
-    ...Array(2).fill("actors/runtime/core/import_module"),
+    "actors/runtime/core/import_module",
     ...Array(2).fill("actors/runtime/threads/run_script"),
     ...Array(2).fill("actors/testing/virtual/bundles"),
     "lab/sweep/runtime_resolvers",

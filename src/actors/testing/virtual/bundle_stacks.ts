@@ -17,7 +17,7 @@ let installedFormatter: unknown;
  * @param payload a source map whose `sources` are absolute paths
  */
 export function registerSourceMap(payload: module.SourceMapPayload): string {
-  const sources = payload.sources.map((path) => pathToFileURL(path).href);
+  const sources = payload.sources.map((path) => pathToFileURL(path!).href);
   return `troupe-bundle-${maps.push(new module.SourceMap({ ...payload, sources })) - 1}`;
 }
 
