@@ -71,3 +71,13 @@ test("a follower deletes the hidden copies that the owner's own rule excludes", 
   await world.pass(10_000);
   assert.deepEqual(world.downloads(), { "d/a": "a" });
 });
+
+test("a follower keeps the hidden copies that only a wildcard would include", async () => {
+  await using world = await followRepository();
+  await world.cluster.stop(1);
+  world.save(".troupeignore", "*\n!*/\n!HEAD\n!main\n!a");
+  await world.cluster.restart(1);
+  await world.pass(10_000);
+  assert.deepEqual((await world.cluster.peer(1).files()).map(({ name }) => name), ["d/a"]);
+  assert.deepEqual(world.downloads(), REPOSITORY);
+});

@@ -117,3 +117,31 @@ test("the icon file of a macOS folder is ignored by default, but no similar name
   const names = ["Icon", "Icon\r", "Icons", "d/Icon\r", "d/Icon.png"];
   assert.deepEqual(await left({}, names), ["Icon", "Icons", "d/Icon.png"]);
 });
+
+test("a wildcard includes no hidden entry", async () => {
+  const names = [".a.json", ".docker/config.json", "src/.env", "src/.ssh/b.json", "src/a.json"];
+  for (const rules of ["*\n!*/\n!*.json", "!src/**", "!*", "!**/*", "!?*", "![.]*"]) {
+    assert.deepEqual(await left({ "": rules }, names), ["src/a.json"], rules);
+    assert.deepEqual(await left({}, names, rules.split("\n")), ["src/a.json"], rules);
+  }
+  assert.deepEqual(await left({ "src/": "!*" }, names), ["src/a.json"]);
+});
+
+test("a pattern with a leading dot includes only the hidden entries that it names", async () => {
+  const names = [".c/.token", ".c/app/a.json", ".c/b.json", ".env", "d/.c/e", "d/.env"];
+  const expected = {
+    "!.env": [".env", "d/.env"],
+    "!/.env ": [".env"],
+    "!d/\\.e*": ["d/.env"],
+    "!.c/": [".c/app/a.json", ".c/b.json", "d/.c/e"],
+    "!*/\n!.c/**": [".c/app/a.json", ".c/b.json"],
+    "*\n!*/\n!*.json\n!.c/app/a.json": [".c/app/a.json"],
+    "!*/\n!.c/**/a.json": [".c/app/a.json"],
+    "!*/\n!.c/.token": [".c/.token"],
+    "!.*": names,
+  };
+  for (const [rules, included] of Object.entries(expected)) {
+    assert.deepEqual(await left({ "": rules }, names), included, rules);
+  }
+  assert.deepEqual(await left({ "d/": "!.env" }, names), ["d/.env"]);
+});
