@@ -10,8 +10,7 @@ import type { Callback } from "./mailbox.ts";
 export class ActorTimers {
   readonly #clock: Clock;
   readonly #post: (callback: Callback) => void;
-  /** The pending timers with their delays. */
-  readonly #running = new Map<Disposable, number>();
+  readonly #running = new Map<Disposable, { readonly ms: number; readonly postpones: boolean }>();
   /** The timers for whose end {@linkcode whenEnded} waits. */
   #awaited: { readonly timers: Set<Disposable>; readonly listener: () => void } | undefined;
   readonly #sleeping = new Set<(why: Error) => void>();
@@ -29,12 +28,21 @@ export class ActorTimers {
 
   /** The delay with which the oldest pending timer was set, if there is one. */
   get pendingDelay(): number | undefined {
-    return this.#running.values().next().value;
+    return this.#running.values().next().value?.ms;
   }
 
-  /** Calls `listener` when all timers that are pending now have ended. Replaces an earlier one. */
-  whenEnded(listener: () => void): void {
-    this.#awaited = { timers: new Set(this.#running.keys()), listener };
+  listPending(): Disposable[] {
+    return [...this.#running.keys()];
+  }
+
+  /** Returns the pending timers that postpone the idle stop of a key. */
+  listPostponing(): Disposable[] {
+    return this.listPending().filter((timer) => this.#running.get(timer)!.postpones);
+  }
+
+  /** Calls `listener` when the pending `timers` have ended. Replaces an earlier listener. */
+  whenEnded(timers: readonly Disposable[], listener: () => void): void {
+    this.#awaited = { timers: new Set(timers), listener };
   }
 
   #noteEnd(timer: Disposable): void {
@@ -43,7 +51,7 @@ export class ActorTimers {
   }
 
   /** Queues `fn` after `ms`. Disposing of the result cancels it, even if it is already queued. */
-  after(ms: number, fn: Callback): Disposable {
+  after(ms: number, fn: Callback, postpones: boolean = false): Disposable {
     let isCancelled = false;
     const timer = this.#clock.setTimeout(() => {
       this.#running.delete(handle);
@@ -56,7 +64,7 @@ export class ActorTimers {
       timer[Symbol.dispose]();
       this.#noteEnd(handle);
     });
-    this.#running.set(handle, ms);
+    this.#running.set(handle, { ms, postpones });
     return handle;
   }
 

@@ -1,5 +1,6 @@
 // The keys of a router whose actors are idle, in the order in which those actors stop.
 
+import type { KeyReport } from "../../actors/key_protocol/routing.ts";
 import { LinkedQueue, type QueueEntry } from "../../actors/util/linked_queue.ts";
 
 /**
@@ -12,7 +13,7 @@ const MAX_REFUSALS = 100;
 interface IdleKey<Key> {
   idleEntry: QueueEntry<Key> | undefined;
   readonly idleSince: number;
-  readonly hasTimer: boolean;
+  readonly latestReport: KeyReport | undefined;
 }
 
 export class IdleKeys<Key extends IdleKey<Key>> {
@@ -20,14 +21,17 @@ export class IdleKeys<Key extends IdleKey<Key>> {
   readonly #ordinary = new LinkedQueue<Key>();
   /** The keys that have declined to stop because of a timer, in the order of their refusals. */
   readonly #withTimers = new LinkedQueue<Key>();
-  readonly #hasTimer = new Set<Key>();
+  /** The keys whose idle time has expired, and which wait for the timers of their calls. */
+  readonly #postponed = new LinkedQueue<Key>();
+  /** The queue of each key that is not ordinary. */
+  readonly #queues = new Map<Key, LinkedQueue<Key>>();
   #refusals = 0;
 
   get size(): number {
-    return this.#ordinary.size + this.#withTimers.size;
+    return this.#ordinary.size + this.#withTimers.size + this.#postponed.size;
   }
 
-  /** The key that has been idle for the longest time. */
+  /** The key that has been idle for the longest time, and has not postponed its stop. */
   get oldest(): Key | undefined {
     const ordinary = this.#ordinary.first?.item;
     const withTimer = this.#withTimers.first?.item;
@@ -38,7 +42,7 @@ export class IdleKeys<Key extends IdleKey<Key>> {
   /** The key that makes room under `maxActive`. */
   get surplus(): Key | undefined {
     const ordinary = this.#ordinary.first?.item;
-    const withTimer = this.#withTimers.first?.item;
+    const withTimer = (this.#postponed.first ?? this.#withTimers.first)?.item;
     return this.#refusals < MAX_REFUSALS ? ordinary ?? withTimer : withTimer ?? ordinary;
   }
 
@@ -48,19 +52,22 @@ export class IdleKeys<Key extends IdleKey<Key>> {
 
   /** Adds an actor that has declined to stop when it was the oldest. It keeps that position. */
   addUnused(actor: Key): void {
-    if (!actor.hasTimer) {
+    const { latestReport } = actor;
+    if (latestReport !== "timer" && latestReport !== "postponed") {
       actor.idleEntry = this.#ordinary.unshift(actor);
       return;
     }
-    actor.idleEntry = this.#withTimers.push(actor);
-    this.#hasTimer.add(actor);
-    this.#refusals++;
+    const queue = latestReport === "timer" ? this.#withTimers : this.#postponed;
+    actor.idleEntry = queue.push(actor);
+    this.#queues.set(actor, queue);
+    if (latestReport === "timer") this.#refusals++;
   }
 
   remove(actor: Key): void {
     if (actor.idleEntry === undefined) return;
-    const hasTimer = this.#hasTimer.size > 0 && this.#hasTimer.delete(actor);
-    (hasTimer ? this.#withTimers : this.#ordinary).remove(actor.idleEntry);
+    const queue = this.#queues.size > 0 ? this.#queues.get(actor) : undefined;
+    if (queue !== undefined) this.#queues.delete(actor);
+    (queue ?? this.#ordinary).remove(actor.idleEntry);
     actor.idleEntry = undefined;
   }
 

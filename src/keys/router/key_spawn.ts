@@ -28,7 +28,7 @@ export function spawnKey(
     name: label,
     keyed: name,
     home: keeper && { keeper, key, graceMs },
-    route: { key, idleTimeout: settings.idleTimeout },
+    route: { key },
     handlerTimeoutMs: handlerTimeout,
     chain: [...callers, startLinkOf(label)],
     signal,

@@ -97,11 +97,12 @@ for (const kind of ["job", "queued job"]) {
 describe("a pending timer of a key that stops as idle", () => {
   const expire = (ms) => (ctx) => ({ use: () => void ctx.after(ms, () => {}) });
 
-  it("throws at the call if its delay reaches idleTimeout", async () => {
-    await assert.rejects(collectWarnings(expire(1_000), { idleTimeout: 1_000 }), {
-      code: "invalid_option",
-      message: /idleTimeout .* state\.alarm or a job/,
-    });
+  it("causes a warning if init has set it", async () => {
+    const warnings = await collectWarnings((ctx) => {
+      ctx.after(300_000, () => {});
+      return { use() {} };
+    }, { idleTimeout: 1_000 });
+    assert.match(warnings.join(), /ctx\.after\(300000\).* state\.alarm or a job/);
   });
 
   it("fires while keepAlive() holds its key", async () => {
