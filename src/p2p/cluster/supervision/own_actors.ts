@@ -19,6 +19,8 @@ export class OwnActors implements PeerControls {
   readonly #cluster: ClusterContext;
   /** The IDs of the children that stay down until they are restarted explicitly. */
   readonly #held = new Set<string>();
+  /** What makes calls by name wait for a child that a crash holds down, by the child's ID. */
+  readonly #expected = new Map<string, Disposable>();
   readonly #lock = new KeyedLock();
 
   constructor(cluster: ClusterContext) {
@@ -43,18 +45,21 @@ export class OwnActors implements PeerControls {
       const children = await this.#ask((ask) => ask.whichChildren());
       const ref = children.find((each) => each.id === id)?.ref;
       if (typeof ref !== "object") throw alreadyDownError(name);
+      if (hold) {
+        await this.#expectRestart(id, name);
+        this.#held.add(id);
+      }
       faults.announce("crash", [name], { how });
-      if (hold) this.#held.add(id);
       await system.kill(ref);
     });
   }
 
   async restart(name: string): Promise<void> {
-    const { faults, registry, system } = this.#cluster;
     const { id } = this.#findRestartable(name);
-    faults.announce("restart", [name], {});
+    this.#cluster.faults.announce("restart", [name], {});
     await this.#lock.runExclusive(id, async () => {
-      using _expected = expectRestart(registry, name, system.root);
+      await this.#expectRestart(id, name);
+      using _expected = { [Symbol.dispose]: () => this.#endExpectation(id) };
       await this.#stop(id);
       this.#held.delete(id);
       await this.#ask((ask) => ask.restartChild(id)).catch((error) => {
@@ -68,7 +73,23 @@ export class OwnActors implements PeerControls {
 
   stop(name: string): Promise<void> {
     const { id } = this.#find(name)!;
-    return this.#lock.runExclusive(id, () => this.#stop(id));
+    return this.#lock.runExclusive(id, () => {
+      this.#endExpectation(id);
+      return this.#stop(id);
+    });
+  }
+
+  /** Makes calls to the child, and to the names below it, wait for its next start. */
+  async #expectRestart(id: string, name: string): Promise<void> {
+    if (this.#expected.has(id)) return;
+    const { registry, system } = this.#cluster;
+    const nestedNames = await this.#ask((ask) => ask.listNestedNames(id));
+    this.#expected.set(id, expectRestart(registry, name, system.root, nestedNames));
+  }
+
+  #endExpectation(id: string): void {
+    this.#expected.get(id)?.[Symbol.dispose]();
+    this.#expected.delete(id);
   }
 
   async #stop(id: string): Promise<void> {

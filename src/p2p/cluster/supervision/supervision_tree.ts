@@ -9,7 +9,7 @@ import {
 } from "../../../actors/mod.ts";
 import { ROOT_NAME } from "../../../actors/runtime/core/system_api.ts";
 import { child, type SupervisorProtocol } from "../../../actors/supervision/mod.ts";
-import { controlledSupervisor } from "../../../actors/supervision/supervisor.ts";
+import { controlledSupervisor, type RestartHolds } from "../../../actors/supervision/supervisor.ts";
 import type { ClusterContext } from "../context.ts";
 import { RESTART_BACKOFF } from "../peers/peer_specs.ts";
 import { CHILD_SUPERVISOR, isNested, PEER_SUPERVISOR } from "./settings.ts";
@@ -22,8 +22,9 @@ const MAX_BRANCH_RESTARTS_PER_MINUTE = 600;
 const REQUEST_RETRY_MS = 50;
 
 type SupervisorDefinition = ActorDefinition<void, SupervisorProtocol>;
+type ControlledProtocol = SupervisorProtocol & RestartHolds;
 
-export type SupervisorRequest<T> = (ask: NameRef<SupervisorProtocol>["ask"]) => Promise<T>;
+export type SupervisorRequest<T> = (ask: NameRef<ControlledProtocol>["ask"]) => Promise<T>;
 
 /**
  * By default, the root supervises the peers and the network's actors. With the option `supervisor`
@@ -113,7 +114,7 @@ export class SupervisionTree {
     for (;;) {
       try {
         return await request(
-          registry.via<SupervisorProtocol>(name).with({ timeout: Infinity }).ask,
+          registry.via<ControlledProtocol>(name).with({ timeout: Infinity }).ask,
         );
       } catch (error) {
         if (name === ROOT_NAME) throw error;

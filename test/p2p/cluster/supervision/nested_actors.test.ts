@@ -147,11 +147,24 @@ test("the error for an unknown target lists the actors, or names the right metho
   ) await assert.rejects(own.cluster.crash(target), { code: "invalid_option", message });
 });
 
-test("a call to a direct child that is held down fails with noproc", async () => {
-  const children = [child({ id: "a", name: "a", start: counter })];
+test("calls to a direct child and to the names below it wait during a crash, but not a stop", async () => {
+  const team = supervisor({}, [child({ id: "b", name: "b", start: counter })]);
+  const children = [
+    child({ id: "a", name: "a", start: counter }),
+    child({ id: "team", start: team }),
+  ];
   await using cluster = await createCluster({ runtime: "simulation", peers: 1, seed: 5, children });
-  await cluster.crash("a", { for: 1_000 });
-  await assert.rejects(cluster.registry.via<{ next(): number }>("a").ask.next(), {
-    code: "noproc",
-  });
+  const next = (name: string) => cluster.registry.via<{ next(): number }>(name).ask.next();
+  for (const [target, name] of [["a", "a"], ["team", "b"]]) {
+    await next(name);
+    await cluster.crash(target, { for: 1_000 });
+    const crashTime = cluster.time.now();
+    assert.equal(await next(name), 1);
+    assert.ok(cluster.time.now() - crashTime >= 1_000);
+
+    await cluster.crash(target, { hold: true });
+    await cluster.time.sleep(100);
+    await cluster.stop(target);
+    await assert.rejects(next(name), { code: "noproc" });
+  }
 });
