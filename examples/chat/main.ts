@@ -47,5 +47,5 @@ await new Promise((stop) => process.on("SIGTERM", stop).on("SIGINT", stop));
 server.close();
 server.closeAllConnections();
 for (const socket of sockets.clients) socket.terminate();
-await system.shutdown(); // moves this replica's keys to the others
-if (pool) await pool.end();
+// The shutdown moves this replica's keys to the others.
+await system.shutdown().finally(() => pool && pool.end());

@@ -61,9 +61,14 @@ const system = await createSystem({
   ]),
   onGiveUp: () => process.exit(1),
 });
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.once(signal, () => void system.shutdown().then(() => process.exit(0)));
+async function exit(): Promise<void> {
+  await system.shutdown().catch((error) => {
+    console.error(error);
+    process.exitCode = 1;
+  });
+  process.exit();
 }
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, exit);
 const passphrase = process.env["PASSPHRASE"] ?? "only for this example";
 await connectMachines(system, { machine, passphrase, listen, join: addresses });
 console.log(`${machine} is ready. Type the name of a job to run it now`);

@@ -44,5 +44,5 @@ const late = setTimeout(() => server.closeAllConnections(), DRAIN_MS);
 // Close only the listener, because `server.close()` can reset a request that is in transit.
 await new Promise((resolve) => Server.prototype.close.call(server, resolve));
 clearTimeout(late);
-await system.shutdown(); // moves this replica's keys to the others
-if (pool) await pool.end();
+// The shutdown moves this replica's keys to the others.
+await system.shutdown().finally(() => pool && pool.end());
