@@ -248,7 +248,7 @@ function checkInstallations(tarball) {
     "lab/sweep/runtime_resolvers",
   ];
   const knownResolutions = [
-    "actors/testing/virtual/deno_scopes",
+    "lab/sweep/deno_scopes",
     ...Array(2).fill("lab/sweep/runtime_resolvers"),
   ];
   const known = [

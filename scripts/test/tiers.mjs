@@ -61,7 +61,7 @@ export const RUNTIME_TESTS = [
   // Projects that import troupe
   "/docs/programs.",
   "/docs/deno_project.",
-  "/testing/deno_scopes.",
+  "/sweep/deno_scopes.",
   "/testing/deno_workspace.",
   "/sweep/aliases.int.",
   // Determinism

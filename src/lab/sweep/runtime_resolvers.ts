@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import module from "node:module";
 import { pathToFileURL } from "node:url";
 import { RUNTIME } from "../../actors/runtime/core/platform.ts";
-import type { DenoScopes } from "../../actors/testing/virtual/deno_scopes.ts";
+import type { DenoScopes } from "./deno_scopes.ts";
 import { isRelative } from "./scan_imports.ts";
 import type { SourceFile } from "./source_file.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { DenoScopes } from "../../../src/actors/testing/virtual/deno_scopes.ts";
+import { DenoScopes } from "../../../src/lab/sweep/deno_scopes.ts";
 import { ON_DENO } from "../../docs/troupe.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 
