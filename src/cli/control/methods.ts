@@ -202,6 +202,11 @@ const TABLE: {
         "Makes election timers expire together (`how` is `align`) or far apart (`spread`).",
       args: { how: "text", peers: "texts" },
     },
+    end: {
+      name: "fault.end",
+      description: "Removes the active faults with these IDs from `fault.active`.",
+      args: { ids: "texts" },
+    },
     heal: { name: "fault.heal", description: "Removes all active faults." },
     active: { name: "fault.active", description: "Lists the active faults." },
   },

@@ -43,9 +43,9 @@ function openPage(
   const opening = findOpeningState(JSON.parse(journal.serializeAfter(undefined, now)), status);
   const { peers, start, events, voters = peers.length } = opening;
   const ids = peers.map(({ id }) => id);
-  const history = new RunHistory(ids, [], 0);
-  const builder = new LiveTraceBuilder(peers, start, Math.min(start, events[0]?.at ?? now));
-  history.add(builder.convert(events), now - start);
+  const history = new RunHistory(ids, [], start);
+  const builder = new LiveTraceBuilder(peers, Math.min(start, events[0]?.at ?? now));
+  history.add(builder.convert(events), now);
   return { run: { name: "", peers: ids, voting: { ...plan, voters } }, history };
 }
 

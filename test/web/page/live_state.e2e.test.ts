@@ -35,7 +35,19 @@ test("the live page shows faults that are older than its history, and marks the 
   assert.equal(await page.locator(".ring").getByText(/paused/).count(), 4);
   assert.equal(await page.locator(".ring .side").count(), 2);
 
+  // A button ends only the fault that it names.
+  await press(page, "End: peer-2 paused");
+  await page.getByRole("button", { name: "End: peer-2 paused" }).waitFor({ state: "detached" });
+  assert.deepEqual(
+    cluster.faults.active().map(({ verb, peers }) => verb === "pause" ? peers[0] : verb),
+    ["peer-1", "peer-3", "peer-4", "partition"],
+  );
+
+  // Heal also restarts a peer that another client holds down.
+  await remote.faultCommands.crash("peer-5", undefined, { hold: true });
+  await page.getByRole("button", { name: "End: peer-5 down" }).waitFor();
   await press(page, "heal");
+  await page.getByRole("list", { name: "Active faults" }).waitFor({ state: "hidden" });
   await page.getByText(/leads in epoch/).waitFor();
   await press(page, "Simple");
   await press(page, "pause");

@@ -21,25 +21,35 @@ function happens(at: number, kind: string, data: Record<string, unknown>): LiveE
 describe("the trace of a running cluster", () => {
   it("includes the initial roles and the inferred vote messages", () => {
     const lines = new LiveTraceBuilder(PEERS, 1_000);
-    const history = new RunHistory(PEERS.map(({ id }) => id));
-    const vote = { peer: "peer-3", epoch: 5, candidate: "peer-2" };
+    const history = new RunHistory(PEERS.map(({ id }) => id), [], 1_000);
+    const vote = { peer: "peer-3", epoch: 5, candidate: "peer-2", write: 7 };
     history.add(
       lines.convert([
         happens(1_100, "election.candidate", { peer: "peer-2", epoch: 5 }),
         happens(1_101, "election.grant", vote),
+        happens(1_101, "election.grant", { ...vote, peer: "peer-1" }),
+        happens(1_101, "election.persist_failed", { peer: "peer-1", write: 7, why: "disk full" }),
+        happens(1_101, "election.persisted", { peer: "peer-3", write: 7 }),
         happens(1_102, "peer.role", { peer: "peer-2", role: "tracker", epoch: 5 }),
       ]),
-      200,
+      1_200,
     );
-    const tracker = history.at(0, 0)!;
+    const tracker = history.at(0, 1_000)!;
     assert.deepEqual([tracker.role, tracker.epoch], ["tracker", 4]);
     // It was tracker before the page looked.
     assert.ok(history.predatesTrace(tracker));
-    assert.ok(!history.predatesTrace(history.at(1, 200)!));
-    const messages = [...history.messages.between(90, 110)].map((
+    assert.ok(!history.predatesTrace(history.at(1, 1_200)!));
+    const messages = [...history.messages.between(1_090, 1_110)].map((
       { kind, from, to },
     ) => [kind, from, to]);
     assert.deepEqual(messages, [["vote", 1, 0], ["vote", 1, 2], ["vote_reply", 2, 1]]);
+    assert.deepEqual(
+      history.events.map(({ text }) => text).filter((text) => /votes? for/.test(text)),
+      [
+        "peer-1 cannot vote for peer-2 in epoch 5: disk full",
+        "peer-3 votes for peer-2 in epoch 5",
+      ],
+    );
   });
 
   it("lists how the latest download of each file by each peer ended", () => {
@@ -47,6 +57,7 @@ describe("the trace of a running cluster", () => {
     const lines = new LiveTraceBuilder(PEERS, 0).convert([
       happens(10, "download.progress", file("peer-1", "done")),
       happens(11, "download.done", { ...file("peer-1", "done"), from: { "peer-3": 100 } }),
+      happens(11.5, "download.done", { ...file("peer-1", "done"), name: "twin" }),
       happens(12, "download.failed", { ...file("peer-1", "stopped"), error: { code: "aborted" } }),
       happens(13, "download.failed", { ...file("peer-1", "bad"), error: { code: "disk_failed" } }),
       happens(14, "download.progress", file("peer-2", "interrupted")),
@@ -59,6 +70,7 @@ describe("the trace of a running cluster", () => {
       ["interrupted", "interrupted: peer-2 exited"],
       ["bad", "failed: disk_failed"],
       ["stopped", "stopped"],
+      ["twin", "done, from here"],
       ["done", "done, from peer-3"],
     ]);
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario } from "../../../src/lab.ts";
 import { FAULT_OFFERS, HEAL } from "../../../src/web/page/fault_offers.ts";
-import { withFault, withSeed } from "../../../src/web/page/scenario_text.ts";
+import { withFault, withoutFault, withSeed } from "../../../src/web/page/scenario_text.ts";
 import { costly } from "../../support/costly.ts";
 
 test("withFault() appends a fault and preserves the scenario's comments and formatting", async () => {
@@ -18,11 +18,12 @@ until: 3s
     next,
     text.replace(
       "until: 3s",
-      "  - { at: 4000.125ms, do: crash, who: tracker, id: hand-1 }\nuntil: 7s",
+      "  - { at: 3s, do: undo, faults: [ f1 ] }\n" +
+        "  - { at: 4000.125ms, do: crash, who: tracker, id: hand-1 }\nuntil: 7s",
     ),
   );
   const { schedule } = await parseScenario(next);
-  assert.deepEqual(schedule.faults[1], { id: "hand-1", when: { at: 4_000.125 }, ...crash });
+  assert.deepEqual(schedule.faults[2], { id: "hand-1", when: { at: 4_000.125 }, ...crash });
 });
 
 test("withFault() reports the syntax error in invalid YAML", () => {
@@ -44,11 +45,41 @@ costly.test("every fault button of the web UI produces a valid scenario fault", 
   assert.deepEqual(warnings, []);
 });
 
-test("withSeed() replaces the runs, and drops the notes that are true only for another seed", async () => {
-  const text =
-    "scenario: s\nnotes: [{ at: 1ms, say: peer-2 leads }]\nruns: { seeds: 3..9, mode: live }\n";
-  const own = await parseScenario(withSeed(text, "3"));
-  assert.deepEqual([own.runs, own.schedule.notes?.length], [{ seed: 3 }, 1]);
-  const other = await parseScenario(withSeed(text, "4"));
-  assert.deepEqual([other.runs, other.schedule.notes], [{ seed: 4 }, undefined]);
+test("withSeed() only adds the seed to the author's text", async () => {
+  const text = "scenario: s\nnotes: [{at: 1ms,   say: peer-2 leads}]\n";
+  assert.equal(withSeed(text, "1"), text);
+  assert.equal(withSeed(text, "4"), `${text}runs: { seed: 4 }\n`);
+  assert.equal(withSeed(`${text}runs: {seed: 12} # mine`, "4"), `${text}runs: {seed: 4} # mine`);
+  const range = `${text}runs: { seeds: 1..50 }\n`;
+  assert.match(withSeed(range, "4").replace(range, ""), /^# .* --seed 4\.\n$/);
+  const runsOf = async (text: string) => (await parseScenario(withSeed(text, "4"))).runs;
+  assert.deepEqual(await runsOf(`${text}runs: { mode: live }`), { mode: "live", seed: 4 });
+  assert.deepEqual(await runsOf('{ "scenario": "json" }'), { seed: 4 });
+});
+
+test("a fault after the end of the run leaves the earlier faults and repetitions ended", async () => {
+  const text = `scenario: s
+faults:
+  - { at: 100ms, do: partition, who: peer-3 }
+  - { at: every 300ms, do: resign, who: tracker }
+until: 1s
+`;
+  const { schedule } = await parseScenario(withFault(text, { verb: "crash" }, 1_100));
+  const [, repeated, undo] = schedule.faults;
+  assert.equal(Object(repeated!.when).until, 1_000);
+  assert.deepEqual([undo!.when, undo!.with], [{ at: 1_000 }, { faults: ["f2", "f1"] }]);
+});
+
+test("withoutFault() keeps the end and the ID of each other fault", async () => {
+  const text = `scenario: s
+faults:
+  - { at: 200ms, do: partition, who: peer-1, id: hand-1 }
+  - { at: 500ms, do: partition, who: peer-2, id: hand-2 }
+  - { at: 600ms, do: undo, faults: [hand-1, hand-2], id: hand-3 }
+  - { at: 700ms, do: undo, faults: hand-2 }
+  - { at: 800ms, do: crash }
+`;
+  const { faults } = (await parseScenario(withoutFault(text, "hand-2"))).schedule;
+  assert.deepEqual(faults.map(({ id }) => id), ["hand-1", "hand-3", "f5"]);
+  assert.deepEqual(faults[1]!.with, { faults: ["hand-1"] });
 });

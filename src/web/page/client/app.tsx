@@ -3,6 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import type { SharingOptions } from "../write_page.ts";
+import { ActiveFaults } from "./views/active_faults.tsx";
 import { FaultBar } from "./views/fault_bar.tsx";
 import { ScenarioEditor } from "./views/scenario_editor.tsx";
 import { HelpDialog, ShareDialog } from "./views/dialog.tsx";
@@ -54,12 +55,15 @@ export function App(
           <ClusterDiagram stage={stage} />
         </>
       )}
+      {view === "scene" && !isStarting && !stage.isPresenting.value && (
+        <ActiveFaults stage={stage} />
+      )}
       {view !== "stories" && <Timeline stage={stage} />}
       {view === "desk" && (
         <>
           {!stage.source.can.onlyReplay && <FaultBar stage={stage} />}
           <EventLog stage={stage} />
-          {scenarios && <ScenarioEditor stage={stage} scenarios={scenarios} />}
+          {scenarios && <ScenarioEditor stage={stage} />}
           {children}
         </>
       )}

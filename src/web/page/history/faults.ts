@@ -3,6 +3,7 @@
 import { verbsWhere } from "../../../p2p/cluster/faults/fault_table.ts";
 import { pairsBetween, partitionedPairs } from "../../../actors/runtime/core/faults/links.ts";
 import type { TraceLine } from "../../../lab/run/mod.ts";
+import type { Cuts } from "../../../lab/scenario/shapes.ts";
 
 /** A fault's active period in milliseconds. For an instantaneous fault, `to` equals `from`. */
 export interface FaultPeriod {
@@ -12,14 +13,20 @@ export interface FaultPeriod {
   to: number;
   /** The indexes of the affected peers. An empty list means all peers. */
   readonly peers: readonly number[];
+  /** The fault's parameters, such as `loss`. */
+  readonly details: Readonly<Record<string, unknown>>;
+  /** The directed links that a network fault affects, as pairs of peer indexes. */
+  readonly links: readonly Link[];
 }
+
+export type Link = readonly [from: number, to: number];
 
 /** The directed links, as pairs of peer indexes, that a fault blocks during a period. */
 interface BlockedLinks {
   readonly id: string;
   readonly from: number;
   to: number;
-  readonly blockedLinks: readonly (readonly [from: number, to: number])[];
+  readonly blockedLinks: readonly Link[];
 }
 
 /** The verbs of the faults that stay active until they are undone, even without `hold`. */
@@ -28,7 +35,7 @@ const LASTING_VERBS = verbsWhere(({ resource }) => !!resource && resource !== "r
  * The longest link fault that is assumed to target a single message. The diagram does not draw such
  * a short fault as a blocked link.
  */
-const SINGLE_MESSAGE_FAULT_MS = 2;
+export const SINGLE_MESSAGE_FAULT_MS = 2;
 
 /** Collects the faults and blocked links of a run. Times are in milliseconds of run time. */
 export class FaultIndex {
@@ -80,17 +87,15 @@ export class FaultIndex {
       if (!this.#isLab) this.#recordEnd(t, id);
       return;
     }
-    const blockedLinks = listBlockedLinks(verb, data).flatMap(([from, to]) => {
-      const [start, end] = [this.#peerIndexes.get(from), this.#peerIndexes.get(to)];
-      return start === undefined || end === undefined ? [] : [[start, end] as const];
-    });
+    const blockedLinks = isBlocking(verb, data) ? this.#listLinks(verb, data) : [];
     if (blockedLinks.length > 0) this.cuts.push({ id, from: t, to: Infinity, blockedLinks });
     if (!this.#isLab) this.#recordStart(verb, t, data);
   }
 
   /** A lasting fault stays open until it is undone. Any other fault has zero duration. */
   #recordStart(verb: string, t: number, data: Readonly<Record<string, unknown>>): void {
-    const isHeld = Object(data["with"] ?? data).hold === true;
+    const details = Object(data["with"] ?? data);
+    const isHeld = details.hold === true;
     const isOngoing = LASTING_VERBS.has(verb) || data["for"] !== undefined || isHeld;
     this.all.push({
       id: String(data["id"]),
@@ -98,7 +103,14 @@ export class FaultIndex {
       from: t,
       to: isOngoing ? Infinity : t,
       peers: this.#toPeerIndexes(data["peers"] ?? data["peer"]),
+      details,
+      links: this.#listLinks(verb, { peers: data["peers"], ...details }),
     });
+  }
+
+  #listLinks(verb: string, data: Readonly<Record<string, unknown>>): Link[] {
+    return listLinks(verb, data).map((ends) => this.#toPeerIndexes(ends))
+      .flatMap(([from, to]) => to === undefined ? [] : [[from!, to] as const]);
   }
 
   #recordEnd(t: number, id: string): void {
@@ -112,15 +124,22 @@ export class FaultIndex {
   }
 }
 
-/** Returns the directed links that a fault blocks, as pairs of peer IDs. */
-function listBlockedLinks(
+/** Whether a fault stops all messages on its links, which the diagram shows as a wall. */
+export function isBlocking(verb: string, { blocked, only }: FaultPeriod["details"]): boolean {
+  return verb === "partition" || (verb === "link" && blocked === true && only === undefined);
+}
+
+/** Returns the directed links that a fault affects, as pairs of peer IDs. */
+function listLinks(
   verb: string,
-  { blocked, only, from, to, peers, groups, oneWay }: Readonly<Record<string, unknown>>,
+  { peers, from = peers, to = [], both, cuts, groups = [], oneWay }: FaultPeriod["details"],
 ): (readonly [string, string])[] {
-  if (verb === "link" && blocked === true && only === undefined) {
-    return pairsBetween(from as string[], to as string[]);
+  if (verb === "link") {
+    const pairs = pairsBetween(from as string[], [to].flat() as string[]);
+    return both === true ? [...pairs, ...pairs.map(([a, b]) => [b, a] as const)] : pairs;
   }
-  return verb === "partition" && groups !== undefined
+  if (verb !== "partition") return [];
+  return cuts === undefined
     ? partitionedPairs(peers as string[], groups as string[][], oneWay === true)
-    : [];
+    : (cuts as Cuts).flatMap(([from, to]) => pairsBetween([from], to));
 }

@@ -1,8 +1,8 @@
 // Computes a frame: the state of a run at one time, as plain data without any screen coordinates.
 
 import { quorumOf } from "../../../distributed/election/mod.ts";
-import { FAULT_ROWS, type FaultVerb } from "../../../p2p/cluster/faults/fault_table.ts";
 import type { RunInfo } from "../source.ts";
+import { type ActiveFault, listActiveFaults } from "./active_faults.ts";
 import { indexAfter } from "./by_time.ts";
 import { type Flow, flowsAt } from "./flows.ts";
 import type { RunHistory } from "./history.ts";
@@ -19,6 +19,7 @@ export interface Frame {
   readonly peers: readonly PeerFrame[];
   readonly inFlight: readonly MessageInFlight[];
   readonly flows: readonly Flow[];
+  readonly faults: readonly ActiveFault[];
   /** The trackers that are not paused, highest epoch first. */
   readonly leaders: readonly { readonly peer: number; readonly epoch: number }[];
   readonly voters: number;
@@ -64,6 +65,8 @@ export interface PeerFrame {
   /** A short status label, such as `crashed` or `tracker, paused`. */
   readonly tag: string;
   readonly isAsleep: boolean;
+  /** Whether `tag` names a fault of the running peer. */
+  readonly hasFault: boolean;
   /** Whether the peer is down, and its supervisor is going to restart it. */
   readonly awaitsRestart: boolean;
   /** The speech bubble text that explains why the peer has just rejected a vote request. */
@@ -255,12 +258,12 @@ class FrameBuilder {
     const seats = this.#collectVotes();
     const leases = history.peers.map((_, peer) => this.#getRemainingLease(peer, isCut));
     const inFlight = this.#listMessagesInFlight(leases);
-    const faults = history.faults.at(t);
+    const faults = listActiveFaults(history, t);
     const refusal = inFlight.findLast(({ kind }) => kind === "no")?.message;
     const peers = history.peers.map((id, peer): PeerFrame => {
       const is = history.at(peer, t);
       const { role, epoch } = is ?? { role: "down", epoch: 0 };
-      const own = faults.filter(({ peers }) => peers.includes(peer));
+      const own = faults.filter(({ targets, blocked }) => targets.includes(id) && !blocked.length);
       const isAsleep = own.some(({ verb }) => verb === "pause");
       const lease = leases[peer];
       const wait = role === "tracker" || role === "down" || seats.size > 0 || isAsleep
@@ -271,7 +274,7 @@ class FrameBuilder {
         ...role === "tracker" ? [lease === 0 ? "lease expired" : "tracker"] : [],
         ...role === "learner" ? ["learner"] : [],
         ...this.#describeDoubleWins(id),
-        ...new Set(own.flatMap(({ verb }) => FAULT_ROWS[verb as FaultVerb]?.label ?? [])),
+        ...new Set(own.flatMap(({ verb, label }) => verb === "crash" ? [] : label)),
       ];
       const votes = seats.get(peer);
       return {
@@ -290,6 +293,7 @@ class FrameBuilder {
           ) ?? [],
         tag: state.join(", "),
         isAsleep,
+        hasFault: role !== "down" && own.some(({ verb }) => verb !== "crash"),
         awaitsRestart: role === "down" && history.restarts.isExpected(id, t),
         rejectionText: refusal?.from === peer
           ? describeRejection(history.messages.getRejectionReason(refusal)!)
@@ -299,6 +303,7 @@ class FrameBuilder {
     return {
       peers,
       inFlight,
+      faults,
       flows: flowsAt(history, t),
       leaders: leadersAt(history, t),
       ...electorateAt(this.#run, t),

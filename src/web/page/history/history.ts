@@ -1,6 +1,7 @@
 // Indexes the trace of a run, so that the web UI can look up the state at any time.
 
-import { type Narration, TraceNarrator } from "../../../p2p/cluster/events/narrate.ts";
+import { ClusterNarrator } from "../../../p2p/cluster/events/cluster_narrator.ts";
+import type { Narration } from "../../../p2p/cluster/events/narrate.ts";
 import { matchesFields } from "../../../p2p/cluster/events/wait_for_event.ts";
 import { matchesEventKind } from "../../../lab/run/triggers.ts";
 import type { TraceLine } from "../../../lab/run/mod.ts";
@@ -88,7 +89,7 @@ export class RunHistory {
   readonly #notes: { readonly note: PlannedNote; seen: number }[];
   readonly #counts: readonly CountedVote[][];
   readonly #peerIndexes: ReadonlyMap<string, number>;
-  readonly #describer = new TraceNarrator();
+  readonly #describer = new ClusterNarrator<TraceLine>();
   /** The winners of each epoch. */
   readonly #winners = new Map<number, Violation["winners"]>();
   readonly #bySeq = new Map<number, TraceLine>();
@@ -120,7 +121,7 @@ export class RunHistory {
     this.transfers = new TransferIndex(this.#peerIndexes);
   }
 
-  /** The start of the timeline. It is negative if it includes the cluster's startup, or else 0. */
+  /** The start of the timeline. It is negative if it includes the startup of a simulation. */
   get start(): number {
     return Math.max(this.#earliest, Math.min(0, this.lines[0]?.t ?? 0));
   }
@@ -130,6 +131,12 @@ export class RunHistory {
     return Math.max(this.#known, this.start);
   }
 
+  /** Returns the known time that is nearest to `t`. Old events can precede the timeline's start. */
+  clamp(t: number): number {
+    const first = t === -Infinity ? this.start : Math.min(this.start, this.lines[0]?.t ?? Infinity);
+    return Math.min(Math.max(t, first), this.known);
+  }
+
   /** Adds trace lines to the index, and marks the trace as complete up to the time `known`. */
   add(lines: readonly TraceLine[], known: number): void {
     for (const line of lines) {
@@ -137,12 +144,12 @@ export class RunHistory {
       this.#bySeq.set(line.seq, line);
       this.#indexLine(line);
       this.#triggerNotes(line);
-      const words = this.#describer.describe(line);
-      if (words === undefined) continue;
-      const cause = this.isSupervisorRestart(line) ? ", restarted by its supervisor" : "";
-      const event = { seq: line.seq, t: line.t, text: words.text + cause, tone: words.tone };
-      this.#eventsBySeq.set(line.seq, event);
-      insertByTime(this.events, event, ({ t }) => t);
+      for (const { line: { seq, t }, text, tone } of this.#describer.describe(line)) {
+        const cause = this.isSupervisorRestart(line) ? ", restarted by its supervisor" : "";
+        const event = { seq, t, text: text + cause, tone };
+        this.#eventsBySeq.set(seq, event);
+        insertByTime(this.events, event, ({ t }) => t);
+      }
     }
     this.#known = Math.max(this.#known, known);
   }

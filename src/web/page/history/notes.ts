@@ -13,7 +13,7 @@ export function dropRunSpecificNotes(schedule: Schedule): Schedule {
   return namesPeer(notes) ? rest : schedule;
 }
 
-export function namesPeer(notes: unknown): boolean {
+function namesPeer(notes: unknown): boolean {
   return Array.isArray(notes) && notes.some((note) => /\bpeer-\d/i.test(note?.say));
 }
 

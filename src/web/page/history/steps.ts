@@ -1,6 +1,7 @@
 // Builds the steps of guided playback: the captions of a run, and the times at which playback
 // pauses for them. Captions come from the scenario's notes, or are generated from its faults.
 
+import { compareNatural } from "../../../actors/util/text.ts";
 import { MANUAL_FAULT_PREFIX } from "../source.ts";
 import { indexAfter, TICK_MS } from "./by_time.ts";
 import type { FaultPeriod } from "./faults.ts";
@@ -40,9 +41,10 @@ export function isGuess({ headline }: CaptionText): boolean {
   return headline.endsWith("Who is next?");
 }
 
-/** Returns the faults that the user injected in the web UI, in time order. */
+/** Returns the faults that the user injected in the web UI, in the order of the user's clicks. */
 export function listManualFaults({ faults }: RunHistory): FaultPeriod[] {
-  return faults.all.filter(({ id }) => id.startsWith(MANUAL_FAULT_PREFIX));
+  return faults.all.filter(({ id }) => id.startsWith(MANUAL_FAULT_PREFIX))
+    .sort((a, b) => compareNatural(a.id, b.id));
 }
 
 /**

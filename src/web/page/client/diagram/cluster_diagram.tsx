@@ -5,6 +5,7 @@ import { signal, useSignal } from "@preact/signals";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { printable } from "../../../../actors/util/text.ts";
+import { listPeers } from "../../../../p2p/cluster/voters/voter_outlook.ts";
 import { FAULT_OFFERS } from "../../fault_offers.ts";
 import type { Message } from "../../history/messages.ts";
 import type { Frame } from "../../history/frame.ts";
@@ -12,7 +13,7 @@ import { computeFrame, describeRejection, getDisplayKind } from "../../history/f
 import type { Step } from "../../history/steps.ts";
 import { isGuess } from "../../history/steps.ts";
 import { Phrase } from "../phrase.tsx";
-import type { Point, RingSizes } from "./geometry.ts";
+import type { Point, RingSizes, Wall } from "./geometry.ts";
 import {
   CENTER,
   computeRingSizes,
@@ -96,6 +97,12 @@ export function ClusterDiagram({ stage }: { readonly stage: PageState }): JSX.El
     if (distance(drawn[0], pointOf(event)) < MIN_DRAG_DISTANCE) return stage.clickBackground();
     if (event.pointerType !== "touch") stage.partition(findSeparatedPeers(drawn, sizes), drawn);
   };
+  const healWall = ({ between }: Wall): void =>
+    stage.endFaults(
+      picture.faults.filter(({ blocked }) =>
+        blocked.some((link) => link.every((peer) => between.includes(peer)))
+      ),
+    );
   return (
     <section
       class="stage"
@@ -119,7 +126,7 @@ export function ClusterDiagram({ stage }: { readonly stage: PageState }): JSX.El
           isStill: !player.isMoving.value,
           peer: (peer) => stage.clickPeer(peer),
           message: (message) => stage.openCard(message),
-          wall: stage.source.can.onlyReplay ? undefined : () => stage.healNetwork(),
+          wall: stage.source.can.onlyReplay ? undefined : healWall,
         }}
       >
         {line.value && (
@@ -209,6 +216,8 @@ function PeerCard(
       {name}
     </button>
   );
+  const pauses = picture.faults.filter((one) => one.verb === "pause" && one.targets.includes(id));
+  const sleepers = [...new Set(pauses.flatMap(({ targets }) => targets))];
   const seat = getPeerPosition(peer, sizes);
   return (
     <Card
@@ -220,7 +229,11 @@ function PeerCard(
     >
       {role === "down" ? button("Restart", "restart") : button("Crash", "crash")}
       {isAsleep
-        ? <button type="button" class="soft" onClick={() => stage.resumePeer(peer)}>Resume</button>
+        ? (
+          <button type="button" class="soft" onClick={() => stage.endFaults(pauses)}>
+            {sleepers.length > 1 ? printable(`Resume ${listPeers(sleepers)}`) : "Resume"}
+          </button>
+        )
         : role !== "down" && button("Pause", "pause")}
       {button("Isolate", "partition")}
       <button type="button" class="soft" onClick={() => stage.openAdvancedFor(id)}>

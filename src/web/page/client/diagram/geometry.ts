@@ -114,7 +114,11 @@ export interface Wall {
   /** The endpoints of the blocked link, if this line depicts one link instead of a partition. */
   readonly link?: readonly [from: Point, to: Point];
   readonly isOneWay?: boolean;
+  /** The indexes of two peers that this wall separates. */
+  readonly between: readonly [number, number];
 }
+
+type WallShape = Pick<Wall, "line" | "ground">;
 
 /** The maximum number of blocked links that get a wall each. More would be unreadable. */
 const MAX_LINK_WALLS = 40;
@@ -138,6 +142,7 @@ export function computeWalls(
       return [{
         ...createStraightWall(drawn, getPeerPosition(parted[0]!, sizes)),
         behind: parted[0]!,
+        between: [sides[0]!.peers[0]!, sides[1]!.peers[0]!],
       }];
     }
   }
@@ -145,7 +150,8 @@ export function computeWalls(
     peers.filter((peer) => !peers.includes((peer + count - 1) % count)).map((first) => {
       let length = 1;
       while (peers.includes((first + length) % count)) length++;
-      return { ...createCurvedWall(first, length, sizes), behind: first };
+      const between = [first, sides[0]!.peers[0]!] as const;
+      return { ...createCurvedWall(first, length, sizes), behind: first, between };
     })
   );
   const has = (from: number, to: number): boolean =>
@@ -159,13 +165,13 @@ export function computeWalls(
       const link = [getPeerPosition(from, sizes), getPeerPosition(to, sizes)] as const;
       const half = (links.length > 3 ? 36 : 66) * Math.max(sizes.weight, 0.5);
       const line = [-half, half].map((by) => offsetLeft(interpolate(...link, 0.5), ...link, by));
-      return { line, link, isOneWay: !has(to, from) };
+      return { line, link, isOneWay: !has(to, from), between: [from, to] };
     }),
   ];
 }
 
 /** Returns a wall along the line through `a` and `b`, extended to both edges of the diagram. */
-function createStraightWall([a, b]: readonly [Point, Point], behind: Point): Wall {
+function createStraightWall([a, b]: readonly [Point, Point], behind: Point): WallShape {
   const length = distance(a, b);
   const off = crossProduct(a, b, CENTER) / length;
   const foot = offsetLeft(CENTER, a, b, off);
@@ -189,7 +195,7 @@ function createCurvedWall(
   first: number,
   length: number,
   { count, ring, timerRing, weight }: RingSizes,
-): Wall {
+): WallShape {
   const [from, to] = [getPeerAngle(first - 0.5, count), getPeerAngle(first + length - 0.5, count)];
   const outer = Math.min(ring + timerRing + 20, 440);
   const half = Math.PI * length / count;

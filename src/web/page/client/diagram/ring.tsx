@@ -31,7 +31,7 @@ interface RingInteraction {
   readonly isStill: boolean;
   peer(peer: number): void;
   message(message: Message): void;
-  readonly wall: (() => void) | undefined;
+  readonly wall: ((wall: Wall) => void) | undefined;
 }
 
 interface RingProps {
@@ -161,14 +161,16 @@ export function Ring(props: RingProps): JSX.Element {
         </g>
         <FlowArrows flows={flows} peers={peers} sizes={sizes} />
         {isAsking && <text class="query" x="500" y="510" aria-hidden="true">?</text>}
-        {walls.length > 0 && (
+        {walls.map((wall, i) => (
           <g
+            key={i}
             class="wall"
-            {...touch?.wall && getButtonAttributes("Network fault: select to heal", touch.wall)}
+            {...touch?.wall &&
+              getButtonAttributes("Network fault: select to heal", () => touch.wall!(wall))}
           >
-            {walls.map((wall, i) => <PartitionWall key={i} wall={wall} weight={sizes.weight} />)}
+            <PartitionWall wall={wall} weight={sizes.weight} />
           </g>
-        )}
+        ))}
         {peers.map((positioned, peer) => (
           <Peer
             key={positioned.id}
@@ -207,6 +209,9 @@ export function Ring(props: RingProps): JSX.Element {
               {sides[i]!.votes >= quorum ? "quorum" : "no quorum"}
             </p>
           ))}
+          {picture.faults.some(({ verb }) => verb === "registry") && (
+            <p class="tag bad" style={getOverlayStyle(CENTER)}>registry down</p>
+          )}
           {children}
         </div>
       )}
@@ -293,6 +298,12 @@ function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
         >
           {epochLabel}
         </text>
+      )}
+      {isCrowd && positioned.hasFault && (
+        <g class="fault-mark" transform={`translate(${0.8 * radius} ${-0.8 * radius})`}>
+          <circle r={Math.max(12, 0.5 * radius)} />
+          <text font-size={Math.max(20, 0.8 * radius)} aria-hidden="true">!</text>
+        </g>
       )}
       {isCandidate && (
         <g class="seats face" style={{ transform: `scale(${scale})` }} aria-hidden="true">

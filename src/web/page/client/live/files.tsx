@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { printable } from "../../../../actors/util/text.ts";
+import { compareNatural, printable } from "../../../../actors/util/text.ts";
 import { formatBytes } from "../../../../actors/util/units.ts";
 import type { FoundFile } from "../../../../p2p/peer/reports.ts";
 import { BIG_SAMPLE_NAME } from "../../../live/protocol.ts";
@@ -45,8 +45,17 @@ export function Files(
   const to = peers.includes(chosen) ? chosen : "";
   const receivers = to === "" ? rankReceivers(history, peers) : [to];
   const get: StartDownload = async ({ fileId, name, size }, peer, speed) => {
-    if (speed === "slow") await slowDownLine(source, peer, size);
-    await source.ask("peer.download", { peer, file: fileId, name, resume: true });
+    const { requests } = source;
+    // A second request would keep the download running after the user has stopped the first.
+    if (requests.value.some((one) => one.peer === peer && one.name === name)) return;
+    const request = { peer, name, fileId };
+    requests.value = [request, ...requests.value];
+    try {
+      if (speed === "slow") await slowDownLine(source, peer, size);
+      await source.ask("peer.download", { peer, file: fileId, name, resume: true });
+    } finally {
+      requests.value = requests.value.filter((one) => one !== request);
+    }
   };
   return (
     <>
@@ -82,7 +91,7 @@ export function Files(
           {withBigSampleFirst(files).slice(0, MAX_LISTED_FILES).map((file) => (
             <FileRow
               key={`${file.name} ${file.fileId}`}
-              file={{ ...file, holders: listRunning(history, file.holders) }}
+              file={{ ...file, holders: listRunning(history, file.holders).sort(compareNatural) }}
               receivers={receivers}
               get={get}
             />
@@ -171,6 +180,7 @@ function GetButtons({ file, receivers, get }: FileProps): JSX.Element | null {
       {file.size >= MIN_SLOW_DOWNLOAD_BYTES && (
         <button
           type="button"
+          data-fault
           aria-label={`get slowly ${name}`}
           title={`download to ${peer}, with a slow line for ${SLOW_DOWNLOAD_SECONDS} s`}
           onClick={() => void get(file, peer, "slow")}
@@ -180,6 +190,7 @@ function GetButtons({ file, receivers, get }: FileProps): JSX.Element | null {
       )}{" "}
       <button
         type="button"
+        data-fault
         aria-label={`get ${name}`}
         title={`download to ${peer}`}
         onClick={() => void get(file, peer, "full")}

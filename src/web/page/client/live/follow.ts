@@ -1,6 +1,6 @@
 // Keeps the view of a live cluster slightly behind real time, using as few frames as possible.
 
-import { effect } from "@preact/signals";
+import { effect, untracked } from "@preact/signals";
 import type { LoadedRun, Player } from "../state/player.ts";
 import type { LiveSource } from "./live_source.ts";
 
@@ -23,7 +23,7 @@ const MAX_HISTORY_MS = 180_000;
 const MAX_HISTORY_LINES = 50_000;
 
 function isHistoryFull({ known, history }: LoadedRun): boolean {
-  return known > MAX_HISTORY_MS || history.lines.length > MAX_HISTORY_LINES;
+  return known - history.start > MAX_HISTORY_MS || history.lines.length > MAX_HISTORY_LINES;
 }
 
 /** Keeps a player at the live position until the user pauses, plays or seeks. */
@@ -35,11 +35,12 @@ export class Follow {
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** The `performance.now()` time at which the next frame is due. */
   #nextFrameAt = Infinity;
+  /** Whether the page moves to the present as soon as the next history has arrived. */
+  #awaitsHistory = true;
 
   constructor(player: Player, source: LiveSource) {
     this.#player = player;
     this.#source = source;
-    player.follow(0);
     let run: unknown;
     effect(() => {
       const loaded = player.loaded.value;
@@ -49,15 +50,23 @@ export class Follow {
       // only make an estimate too late, so keep the earliest estimate.
       this.#runStartedAt = loaded.run === run ? Math.min(this.#runStartedAt, start) : start;
       const rest = loaded.run === run ? this.#getFrameDelay(this.#now) : 0;
+      // Move before the new history is drawn for the first time.
+      if (loaded.run !== run && (this.#awaitsHistory || player.following.peek())) {
+        this.#awaitsHistory = false;
+        untracked(() => player.follow(this.#now));
+      }
       run = loaded.run;
       this.#trimHistory();
       if (performance.now() + rest < this.#nextFrameAt) this.#scheduleFrame(rest);
     });
-    this.#scheduleFrame(0);
   }
 
   /** Jumps to the present, and follows the running cluster from then on. */
   now(): void {
+    if (this.#source.isSuspended) {
+      this.#awaitsHistory = true;
+      return this.#source.reload();
+    }
     this.#player.follow(this.#now);
     this.#trimHistory();
     this.#scheduleFrame(0);
@@ -75,7 +84,7 @@ export class Follow {
     else if (isFull || this.#source.outdated) this.#source.reload();
   }
 
-  /** The live position to display, in milliseconds since the start of the run. */
+  /** The live position to display, in milliseconds on the cluster's clock. */
   get #now(): number {
     return performance.now() - this.#runStartedAt - DISPLAY_LAG_MS;
   }
@@ -98,6 +107,7 @@ export class Follow {
   }
 
   readonly #onFrame = (): void => {
+    this.#nextFrameAt = Infinity;
     if (!this.#player.following.value) return;
     this.#player.follow(this.#now);
     this.#scheduleFrame(this.#getFrameDelay(this.#now));

@@ -20,6 +20,12 @@ const RETRY_DELAY_MS = 1_000;
 /** The time between requests for the cluster's status while it emits no events. */
 const STATUS_INTERVAL_MS = 1_000;
 
+interface RequestedDownload {
+  readonly peer: string;
+  readonly name: string;
+  readonly fileId: string;
+}
+
 /** Connects the page to a running cluster through the server that served the page. */
 export class LiveSource implements Source {
   readonly can: SourceCapabilities = {
@@ -35,7 +41,11 @@ export class LiveSource implements Source {
   readonly #cluster: LiveStart;
   /** The `performance.now()` time of the latest status. `Infinity` while a request is pending. */
   #statusReadAt = -Infinity;
-  /** The number of the last received event. Undefined makes the next poll reload the history. */
+  /** The downloads that this page has requested, until they end. */
+  readonly requests: Signal<readonly RequestedDownload[]> = signal([]);
+  /** Whether the next poll reloads the history. */
+  #needsHistory = true;
+  /** The number of the last received event. */
   #lastEventNumber: number | undefined;
   #isSuspended = false;
   #outdated = false;
@@ -61,11 +71,15 @@ export class LiveSource implements Source {
 
   /** Reloads the last minute of history, which bounds the page's memory. */
   reload(): void {
-    this.#lastEventNumber = undefined;
-    this.#isSuspended = false;
+    this.#needsHistory = true;
   }
 
-  /** Stops delivering events until `reload()`, to limit memory while the user views the past. */
+  /** Whether the listener lacks the latest events. */
+  get isSuspended(): boolean {
+    return this.#isSuspended;
+  }
+
+  /** Stops delivering events until the history is reloaded, which limits the page's memory. */
   suspend(): void {
     this.#isSuspended = true;
   }
@@ -73,12 +87,12 @@ export class LiveSource implements Source {
   /** Polls the server, and converts its events to trace lines. A failed poll is retried. */
   watch(listener: RunListener): void {
     let hasFailed = false;
-    /** The start of the trace, and the time of the last update, are on the cluster's clock. */
-    let [lines, start, updatedAt] = [new LiveTraceBuilder([], 0), 0, 0];
+    /** The time of the last update is on the cluster's clock. */
+    let [lines, updatedAt] = [new LiveTraceBuilder([], 0), 0];
     /** The peer IDs that the listener knows, joined by newlines. */
     let known = "";
     const poll = async (): Promise<number> => {
-      const after = this.#lastEventNumber === undefined ? "" : `?after=${this.#lastEventNumber}`;
+      const after = this.#needsHistory ? "" : `?after=${this.#lastEventNumber}`;
       const update = await this.#receive<ClusterUpdate>(fetchPromptly(`news${after}`));
       const { begin, events, now, last } = update;
       const opening = begin && findOpeningState(update, await this.#readStatus());
@@ -88,15 +102,15 @@ export class LiveSource implements Source {
       const restMs = events.length > 0 ? 0 : STATUS_INTERVAL_MS;
       // The next poll reports a cluster that does not answer.
       if (performance.now() - this.#statusReadAt > restMs) this.#readStatus().catch(() => {});
+      if (after === "") this.#needsHistory = this.#isSuspended = false;
       if (this.#isSuspended) return POLL_INTERVAL_MS;
       const pending = opening?.events ?? events;
       if (opening !== undefined) {
-        start = opening.start;
         // If no event relates run times to wall-clock times, use the browser's clock.
-        this.#wallTimes = events.length === 0 ? [{ t: now - start, date: Date.now() }] : [];
-        lines = new LiveTraceBuilder(opening.peers, start, Math.min(start, pending[0]?.at ?? now));
+        this.#wallTimes = events.length === 0 ? [{ t: now, date: Date.now() }] : [];
+        lines = new LiveTraceBuilder(opening.peers, Math.min(opening.start, pending[0]?.at ?? now));
       }
-      this.#recordWallTimes(pending, start);
+      this.#recordWallTimes(pending);
       if (events.length === 0 && begin === undefined && now < updatedAt + IDLE_UPDATE_INTERVAL_MS) {
         return POLL_INTERVAL_MS;
       }
@@ -108,11 +122,11 @@ export class LiveSource implements Source {
         const { name, plan } = this.#cluster;
         const supervisor = plan.supervisor && { ...plan.supervisor, peers: this.own };
         const voting = { ...plan, voters: opening.voters ?? plan.voters ?? peers.length };
-        listener.begin({ name, peers, earliest: 0, supervisor, voting });
+        listener.begin({ name, peers, earliest: opening.start, supervisor, voting });
       }
       this.#outdated = peers.join("\n") !== known;
       // Threads report with varying delays, so an event can be later than the server's `now`.
-      listener.addLines(newLines, Math.max(now, events.at(-1)?.at ?? 0) - start);
+      listener.addLines(newLines, Math.max(now, events.at(-1)?.at ?? 0));
       return POLL_INTERVAL_MS;
     };
     const again = (): void => {
@@ -144,10 +158,10 @@ export class LiveSource implements Source {
   }
 
   /** Stores each event's run time and wall-clock time, so that `dateOf()` can convert them. */
-  #recordWallTimes(events: readonly LiveEvent[], start: number): void {
+  #recordWallTimes(events: readonly LiveEvent[]): void {
     for (const { at, time } of events) {
       const date = Date.parse(time ?? "");
-      if (date > 0) insertByTime(this.#wallTimes, { t: at - start, date }, (event) => event.t);
+      if (date > 0) insertByTime(this.#wallTimes, { t: at, date }, (event) => event.t);
     }
   }
 
@@ -158,7 +172,8 @@ export class LiveSource implements Source {
   }
 
   async inject(fault: ManualFault): Promise<void> {
-    await this.ask("fault", untimedFaultToFile(fault));
+    const ids = fault.with?.["faults"];
+    await (ids ? this.ask("fault.end", { ids }) : this.ask("fault", untimedFaultToFile(fault)));
   }
 
   /**

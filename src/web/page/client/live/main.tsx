@@ -16,7 +16,10 @@ const stage = new PageState(source);
 if (start.plan.restart !== false) stage.faultDuration.value = "default";
 const { player } = stage;
 const follow = new Follow(player, source);
-stage.returnToPresent = () => follow.now();
+stage.returnToPresent = () => {
+  stage.picked.value = undefined;
+  follow.now();
+};
 
 render(
   <App stage={stage}>

@@ -9,7 +9,8 @@ const MAX_POLL_INTERVAL_MS = 60_000;
 
 /**
  * Repeatedly calls a method of the cluster's control socket while the page is visible, and returns
- * the latest result for `params`, and the error of the latest call. The interval is one second.
+ * the latest result for `params`, and the error if the last two calls have failed. A single call
+ * can fail because a failover has just begun. The interval is one second.
  *
  * @param changeKey any value that changes when the result may be outdated. With it, the interval
  * doubles after each result, and returns to one second when the value changes.
@@ -26,12 +27,14 @@ export function usePolledResult<T>(
     let timer: ReturnType<typeof setTimeout> | undefined;
     let over = false;
     let wait = MIN_POLL_INTERVAL_MS;
+    let failures = 0;
     const ask = async (): Promise<void> => {
       const outcome = document.hidden ? undefined : await source.ask(method, params)
         .then((result) => ({ result }), ({ message }: Error) => ({ problem: message }));
       if (over) return;
       if (outcome !== undefined) {
-        render({ ...Object.assign(latest, { problem: undefined }, outcome) });
+        failures = "problem" in outcome ? failures + 1 : 0;
+        render({ ...Object.assign(latest, { problem: undefined }, failures === 1 ? {} : outcome) });
       }
       if (outcome !== undefined && "result" in outcome && changeKey !== undefined) wait *= 2;
       timer = setTimeout(
@@ -42,6 +45,7 @@ export function usePolledResult<T>(
     void ask();
     return () => {
       over = true;
+      Object.assign(latest, { problem: undefined });
       clearTimeout(timer);
     };
   }, [source, latest, changeKey]);

@@ -5,7 +5,7 @@ import { useMemo, useState } from "preact/hooks";
 import { printable } from "../../../../actors/util/text.ts";
 import { formatBytes } from "../../../../actors/util/units.ts";
 import type { LiveStatus } from "../../../live/protocol.ts";
-import { listEndedDownloads } from "../../live/downloads.ts";
+import { type EndedDownload, listEndedDownloads } from "../../live/downloads.ts";
 import { Problem } from "../phrase.tsx";
 import type { Player } from "../state/player.ts";
 import type { LiveSource } from "./live_source.ts";
@@ -23,7 +23,21 @@ export function Transfers(
   const loaded = player.loaded.value;
   const ended = useMemo(() => listEndedDownloads(loaded?.history.lines ?? []), [loaded]);
   const running = source.present.value?.transfers ?? [];
+  const waiting = source.requests.value.filter((one) =>
+    !running.some(({ peer, fileId }) => peer === one.peer && fileId === one.fileId)
+  ).map((one) => ({ ...one, tone: "dim", outcome: `waiting for ${one.peer}` }));
+  const isCurrent = (one: EndedDownload): boolean =>
+    [...running, ...waiting].some(({ peer, name }) => peer === one.peer && name === one.name);
+  const renderRow = (
+    { peer, fileId, name, tone, outcome }: typeof waiting[number],
+  ): JSX.Element => (
+    <li key={`${peer} ${fileId} ${name}`}>
+      <strong>{printable(name)}</strong> <span class="dim">to</span> {peer}{" "}
+      <span class={tone}>{printable(outcome)}</span>
+    </li>
+  );
   const rows = [
+    ...waiting.map(renderRow),
     ...running.map((one) => (
       <Running
         key={`${one.peer} ${one.id}`}
@@ -31,16 +45,7 @@ export function Transfers(
         transfer={one}
       />
     )),
-    ...ended.slice(0, MAX_ENDED_DOWNLOADS)
-      .filter((one) =>
-        !running.some(({ peer, fileId }) => peer === one.peer && fileId === one.fileId)
-      )
-      .map(({ peer, fileId, name, tone, outcome }) => (
-        <li key={`${peer} ${fileId}`}>
-          <strong>{printable(name)}</strong> <span class="dim">to</span> {peer}{" "}
-          <span class={tone}>{printable(outcome)}</span>
-        </li>
-      )),
+    ...ended.slice(0, MAX_ENDED_DOWNLOADS).filter((one) => !isCurrent(one)).map(renderRow),
   ];
   if (rows.length === 0 && limit === undefined) {
     return <p class="dim">No recent downloads. Start one in the Files tab.</p>;

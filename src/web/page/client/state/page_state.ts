@@ -4,8 +4,8 @@ import { batch, computed, effect, type ReadonlySignal, type Signal, signal } fro
 import { compareNatural } from "../../../../actors/util/text.ts";
 import type { TraceLine } from "../../../../lab/run/mod.ts";
 import { createTimedFault, FAULT_OFFERS, type FaultOffer, HEAL } from "../../fault_offers.ts";
+import type { ActiveFault } from "../../history/active_faults.ts";
 import { findKeyEvent, getCausalChain } from "../../history/causes.ts";
-import type { FaultPeriod } from "../../history/faults.ts";
 import type { Message } from "../../history/messages.ts";
 import { isGuess } from "../../history/steps.ts";
 import type { ManualFault, RunSpec, Source, Story } from "../../source.ts";
@@ -90,8 +90,19 @@ export class PageState {
   readonly showsAllFaults: Signal<boolean> = signal(false);
   /** The peer index or the message whose details card is open. */
   readonly card: Signal<number | Message | undefined> = signal(undefined);
-  /** The index of the peer that the user predicts as the next tracker. */
-  readonly guess: Signal<number | undefined> = signal(undefined);
+  /** The index of the peer that the user predicts as the next tracker, and when the page asked. */
+  readonly #guess: Signal<{ readonly peer: number; readonly t: number } | undefined> = signal(
+    undefined,
+  );
+  /** The predicted peer, from the question until the election after the one that it concerns. */
+  readonly guess: ReadonlySignal<number | undefined> = computed(() => {
+    const [guess, now] = [this.#guess.value, this.player.t.value];
+    if (guess === undefined || now < guess.t) return undefined;
+    const wins = this.player.loaded.value!.history.majorEvents.filter(({ kind, t }) =>
+      kind === "election.win" && t > guess.t && t <= now
+    );
+    return wins.length > 1 ? undefined : guess.peer;
+  });
   /** The line that the user last drew across the diagram, by dragging, to create a partition. */
   readonly drawn: Signal<PageLocation["drawn"]> = signal(undefined);
   /** The zoom factor of the timeline chart: 1 shows the whole run, and 2 shows half of the run. */
@@ -173,7 +184,7 @@ export class PageState {
       this.picked.value = picked;
       this.drawn.value = drawn;
       this.dialog.value = undefined;
-      this.guess.value = undefined;
+      this.#guess.value = undefined;
       this.card.value = undefined;
     });
   }
@@ -230,7 +241,7 @@ export class PageState {
   clickPeer(peer: number): void {
     const step = this.player.step.value;
     if (step !== undefined && isGuess(step)) {
-      this.guess.value = peer;
+      this.#guess.value = { peer, t: step.t };
       this.player.nextStep();
     } else if (this.view.value === "desk") this.#togglePeerSelection(peer);
     else if (this.card.value === peer) this.#closeCard();
@@ -325,23 +336,12 @@ export class PageState {
     );
   }
 
-  healNetwork(): void {
-    this.#endFaults(({ verb }) => verb === "partition" || verb === "link");
-  }
-
-  /** Resumes the paused peer with the index `peer`. */
-  resumePeer(peer: number): void {
-    this.#endFaults(({ verb, peers }) => verb === "pause" && peers.includes(peer));
-  }
-
-  /** Ends the active faults that `matches` accepts. In a live cluster, ends all faults. */
-  #endFaults(matches: (fault: FaultPeriod) => boolean): void {
-    const lasting = this.player.loaded.value?.history.faults.at(this.player.t.value) ?? [];
-    // A simulation can undo faults by ID. A running cluster cannot, because the fault IDs in its
-    // events differ from the IDs that it uses internally. For a running cluster, omit the IDs,
-    // which undoes all faults.
-    const faults = this.source.can.back && lasting.filter(matches).map(({ id }) => id);
-    this.#inject({ verb: "undo", ...(faults && { with: { faults } }) });
+  /** Ends the faults in `faults`, and no others. */
+  endFaults(faults: readonly ActiveFault[]): void {
+    const ids = faults.flatMap(({ ids }) => ids);
+    const down = faults.flatMap(({ ids, targets }) => ids.length === 0 ? targets : []);
+    if (ids.length > 0) this.#inject({ verb: "undo", with: { faults: ids } });
+    if (down.length > 0) this.#inject(FAULT_OFFERS.restart[0]!.createFault(down));
   }
 
   /** Drops or delays a single message by injecting a very short link fault when it is sent. */
@@ -369,7 +369,7 @@ export class PageState {
     batch(() => {
       this.selectedPeers.value = [];
       this.notice.value = undefined;
-      this.guess.value = undefined;
+      this.#guess.value = undefined;
       this.card.value = undefined;
     });
     let before: PageLocation | undefined;
@@ -411,12 +411,20 @@ export class PageState {
     });
   }
 
-  /** Plays another scenario or seed from the beginning, and records the change for undo. */
-  play({ text, seed, without = false }: RunSpec): void {
+  /**
+   * Plays another scenario or seed from the beginning, and records the change for undo. The parts
+   * that `change` omits stay as the earlier changes leave them. A new text has all election rules.
+   */
+  play(change: Partial<RunSpec>): void {
     this.#enqueue(() => {
       const before = this.location;
       this.notice.value = undefined;
       const view = before.view === "desk" ? "desk" : "scene";
+      const { text, seed, without = false } = {
+        ...before.spec,
+        ...change.text !== undefined && { without: false },
+        ...change,
+      };
       this.#navigate({ spec: { text, seed, without }, isRunning: true, view });
       this.#recordChange(before);
     });
@@ -442,7 +450,7 @@ export class PageState {
   /** Returns the main button that appears when a story ends, such as "Next story". */
   findSequel(): readonly [label: string, action: () => void] {
     if (this.player.loaded.peek()?.run.lesson?.isLacking) {
-      return ["Replay with the rule", () => this.play({ ...this.spec.peek()!, without: false })];
+      return ["Replay with the rule", () => this.play({ without: false })];
     }
     const next = this.nextStory();
     return next === undefined
@@ -469,13 +477,14 @@ export class PageState {
   }
 
   /** Simulates the edited scenario `text`, keeping the playback position. */
-  editScenario(text: string): void {
+  editScenario(text: string): Promise<void> {
     this.#enqueue(async () => {
       const before = this.location;
       if (text === before.spec.text) return;
       await this.source.scenarios!.edit(text);
       this.#recordChange(before);
     });
+    return this.#queue;
   }
 
   /** Returns a scenario that reproduces the run, including the changes that are still queued. */

@@ -258,14 +258,14 @@ export class Player implements RunListener {
   #showIncoming(isOver = false): void {
     const next = this.#incomingRun;
     if (next === undefined) return;
-    const { start, known } = next.history;
+    const { known } = next.history;
     const wanted = this.#seekTarget === "beginning"
       ? getPlaybackStart(next.history)
       : this.#seekTarget;
     if (wanted !== Infinity || isOver) this.#seekTarget = undefined;
     batch(() => {
       this.#isAwaitingRun.value = false;
-      this.#t.value = Math.min(Math.max(wanted ?? this.#t.value, start), known);
+      this.#t.value = next.history.clamp(wanted ?? this.#t.value);
       this.#loaded.value = { ...next, known };
     });
     this.#requestFrame();
@@ -347,7 +347,7 @@ export class Player implements RunListener {
       this.#isAwaitingRun.value;
     this.#seekTarget = isLater ? t : undefined;
     if (loaded === undefined) return;
-    this.#t.value = Math.min(Math.max(t, loaded.history.start), loaded.known);
+    this.#t.value = loaded.history.clamp(t);
     this.#requestFrame();
   }
 
@@ -469,8 +469,8 @@ export class Player implements RunListener {
     this.#pendingFaults.value++;
     await earlierChanges;
     try {
-      this.#injectedAt = Math.min(this.#injectedAt ?? at, at);
-      if (at < 0) {
+      if (this.source.can.back) this.#injectedAt = Math.min(this.#injectedAt ?? at, at);
+      if (at < 0 && this.source.can.back) {
         throw new Error("Faults can begin only after the first election. Continue first.");
       }
       await this.source.inject(fault, at);
@@ -485,7 +485,7 @@ export class Player implements RunListener {
   }
 }
 
-/** Returns 0, or the start of the trace if a scenario note describes the cluster's startup. */
+/** Skips the startup of a simulated cluster, unless a scenario note describes it. */
 function getPlaybackStart(history: RunHistory): number {
-  return (history.notes[0]?.t ?? 0) < 0 ? history.start : 0;
+  return (history.notes[0]?.t ?? 0) < 0 ? history.start : Math.max(0, history.start);
 }

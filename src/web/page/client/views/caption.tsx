@@ -3,8 +3,10 @@
 import { useComputed } from "@preact/signals";
 import type { JSX } from "preact";
 import { printable } from "../../../../actors/util/text.ts";
-import { FAULT_OFFERS, HEAL } from "../../fault_offers.ts";
-import { isQuorumLost, leadersAt, partitionAt } from "../../history/frame.ts";
+import { listPeers } from "../../../../p2p/cluster/voters/voter_outlook.ts";
+import { FAULT_OFFERS } from "../../fault_offers.ts";
+import { listActiveFaults } from "../../history/active_faults.ts";
+import { isQuorumLost, leadersAt } from "../../history/frame.ts";
 import { describeQuorum, describeState } from "../../history/state_caption.ts";
 import type { CaptionText, Step } from "../../history/steps.ts";
 import { isGuess, listManualFaults, SENTENCE_END } from "../../history/steps.ts";
@@ -28,8 +30,7 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
       player.step.value ?? describeState(loaded, t, stage.guess.value),
       leadersAt(loaded.history, player.step.value?.t ?? t),
       explainLostQuorum(loaded, t),
-      loaded.history.faults.at(t).length,
-      listDownPeers(loaded, t),
+      listActiveFaults(loaded.history, t).map(({ ids, targets }) => [ids, targets]),
       player.steps.value.length,
       loaded.run.lesson,
       stage.story.value?.name,
@@ -59,7 +60,7 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
       {current !== undefined && step?.isNote && (
         <StoryProgress {...{ stage, loaded: current, step }} />
       )}
-      {stage.returnToPresent && <Tense stage={stage} />}
+      {current !== undefined && stage.returnToPresent && <Tense stage={stage} />}
       {/* The keys replace each caption as a whole. See Phrase. */}
       <div aria-live="polite">
         <Heading
@@ -112,13 +113,6 @@ function Tense({ stage }: { readonly stage: PageState }): JSX.Element {
         <b class="good">● live</b>
       </p>
     );
-}
-
-/** Returns the IDs of the peers that are down, and that no supervisor is going to restart. */
-function listDownPeers({ history }: LoadedRun, t: number): string[] {
-  return history.peers.filter((id, peer) =>
-    history.at(peer, t)?.role === "down" && !history.restarts.isExpected(id, t)
-  );
 }
 
 /** Returns the terse caption of the advanced view, which names each tracker and its epoch. */
@@ -246,22 +240,21 @@ function SuggestedFaults(
   const tracker = history.peers[leader?.peer ?? -1];
   // A scenario names the role, so that the fault also hits the tracker with other seeds.
   const target = can.back ? "tracker" : tracker!;
-  const lasting = history.faults.at(t);
-  const sleeper = lasting.find(({ verb }) => verb === "pause")?.peers[0];
-  const { sides, blocked } = partitionAt(history, t);
-  const isCut = sides.length + blocked.length > 0;
+  const active = listActiveFaults(history, t);
+  const walls = active.filter(({ blocked }) => blocked.length > 0);
+  const pause = active.find(({ verb }) => verb === "pause");
+  const isCut = walls.length > 0;
   const chooseAction = (): [name: string, act: () => void] => {
-    if (isCut) return ["Heal the network", () => stage.healNetwork()];
-    if (sleeper !== undefined) {
-      return [`Resume ${history.peers[sleeper]}`, () => stage.resumePeer(sleeper)];
+    if (isCut) return ["Heal the network", () => stage.endFaults(walls)];
+    if (pause !== undefined) {
+      return [`Resume ${listPeers(pause.targets)}`, () => stage.endFaults([pause])];
     }
     if (tracker !== undefined) {
       return [`Crash ${tracker}`, () => stage.injectOffer(FAULT_OFFERS.crash[0]!, [target])];
     }
-    if (lasting.length > 0) return ["Heal all faults", () => stage.injectOffer(HEAL)];
-    const down = listDownPeers(loaded, t);
-    if (down.length > 0) {
-      return ["Restart the peers", () => stage.injectOffer(FAULT_OFFERS.restart[0]!, down)];
+    if (active.length > 0) {
+      const areCrashes = active.every(({ verb }) => verb === "crash");
+      return [areCrashes ? "Restart the peers" : "Heal all faults", () => stage.endFaults(active)];
     }
     return ["Continue", () => stage.player.seekToEvent(1)];
   };

@@ -68,7 +68,8 @@ async function createShareText(
   }
   const text = await stage.exportScenario();
   return {
-    text: `# Save this as shared.yaml, then: npx troupe play shared.yaml\n${text}`,
+    text:
+      `# Save this as shared.yaml, then: npx troupe play shared.yaml --seed ${location.spec.seed}\n${text}`,
     isLink: false,
     why: site === undefined
       ? "This page is local, so other people cannot open a link to it. To share links, host a page created with troupe play --site URL."
@@ -125,6 +126,7 @@ const SYMBOL_LEGEND: readonly (readonly [sign: string, meaning: string])[] = [
   ["An arrow", "is a download, from holder to receiver. It fills up as the file arrives."],
   ["A circular arrow", "is a peer that waits for its supervisor to restart it."],
   ["A wall", "is a network partition."],
+  ["An exclamation mark", "is a peer with a fault, in a cluster that is too large for labels."],
   [
     "In the timelines,",
     "a solid bar is a tracker, a shaded area is a fault, and a thin line is the run before your last fault.",

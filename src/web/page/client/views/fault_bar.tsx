@@ -20,6 +20,7 @@ import {
 } from "../../fault_targets.ts";
 import { Phrase, Problem } from "../phrase.tsx";
 import type { FaultDuration, PageState } from "../state/page_state.ts";
+import { ActiveFaults } from "./active_faults.tsx";
 
 /** The default target of most buttons. A button with another default target names it. */
 const USUAL_TARGET = "tracker";
@@ -38,6 +39,7 @@ export function FaultBar({ stage }: { readonly stage: PageState }): JSX.Element 
     );
   return (
     <section class="fault-panel" aria-label="Faults">
+      <ActiveFaults stage={stage} />
       <div class="common">
         <Target stage={stage} />
         {buttons(FAULT_VERBS, true)}

@@ -69,7 +69,7 @@ export function Lanes({ stage }: { readonly stage: PageState }): JSX.Element {
 function Playhead({ stage }: { readonly stage: PageState }): JSX.Element | null {
   if (stage.player.loaded.value === undefined) return null;
   const { from, to } = getVisibleRange(stage);
-  const part = (stage.player.t.value - from) / (to - from);
+  const part = Math.max(0, stage.player.t.value - from) / (to - from);
   return (
     <i
       class="now"

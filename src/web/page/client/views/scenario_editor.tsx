@@ -4,7 +4,6 @@ import { useSignalEffect } from "@preact/signals";
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { MAX_SEED, parseInteger } from "../../../../actors/util/integers.ts";
-import type { ScenarioControls } from "../../source.ts";
 import { Phrase, Problem } from "../phrase.tsx";
 import { SavedRunSource } from "../state/simulated_source.ts";
 import type { PageState } from "../state/page_state.ts";
@@ -19,21 +18,26 @@ function serializeTrace({ player }: PageState): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join("");
 }
 
-export function ScenarioEditor(
-  { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
-): JSX.Element {
+export function ScenarioEditor({ stage }: { readonly stage: PageState }): JSX.Element {
   const field = useRef<HTMLTextAreaElement>(null);
   const typing = useRef<ReturnType<typeof setTimeout>>(undefined);
+  /** Whether the field has text that the page has not applied yet. Nothing may replace that text. */
+  const hasDraft = useRef(false);
+  const apply = async (element: HTMLTextAreaElement): Promise<void> => {
+    clearTimeout(typing.current);
+    const { value } = element;
+    await stage.editScenario(value);
+    if (element.value === value) hasDraft.current = false;
+  };
   useSignalEffect(() => {
     const { text } = stage.spec.value!;
     const element = field.current;
-    // Assign the value only if it differs, so that the cursor does not jump while the user types.
-    if (element === null || element.value === text) return;
+    if (element === null || hasDraft.current || element.value === text) return;
     const isLonger = text.length > element.value.length;
     element.value = text;
     if (isLonger) element.scrollTop = element.scrollHeight;
   });
-  const { text, seed, without = false } = stage.spec.value!;
+  const { text, without = false } = stage.spec.value!;
   const { onlyReplay = false } = stage.source.can;
   const lesson = stage.player.loaded.value?.run.lesson;
   return (
@@ -43,7 +47,7 @@ export function ScenarioEditor(
       )}
       <div class="bar">
         <h2>Scenario</h2>
-        {!onlyReplay && <SeedControls stage={stage} scenarios={scenarios} />}
+        {!onlyReplay && <SeedControls stage={stage} />}
         <button
           type="button"
           onClick={async () =>
@@ -69,7 +73,7 @@ export function ScenarioEditor(
             <input
               type="checkbox"
               checked={without}
-              onChange={() => stage.play({ text, seed, without: !without })}
+              onChange={() => stage.play({ without: !without })}
             />
             <Phrase text={`without ${lesson.rule}`} />
           </label>
@@ -82,29 +86,24 @@ export function ScenarioEditor(
         spellcheck={false}
         readOnly={onlyReplay}
         defaultValue={text}
-        onInput={(event) => {
-          const { value } = event.currentTarget;
+        onInput={({ currentTarget }) => {
+          hasDraft.current = true;
           clearTimeout(typing.current);
-          typing.current = setTimeout(() => stage.editScenario(value), EDIT_DEBOUNCE_MS);
+          typing.current = setTimeout(() => apply(currentTarget), EDIT_DEBOUNCE_MS);
         }}
         // Apply the edit on blur, so that the user's next action uses the edited scenario.
-        onChange={(event) => {
-          clearTimeout(typing.current);
-          stage.editScenario(event.currentTarget.value);
-        }}
+        onBlur={({ currentTarget }) => hasDraft.current && apply(currentTarget)}
       />
     </section>
   );
 }
 
-function SeedControls(
-  { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
-): JSX.Element {
+function SeedControls({ stage }: { readonly stage: PageState }): JSX.Element {
   const { seed } = stage.spec.value!;
   const [problem, setProblem] = useState("");
   const play = (text: string): void => {
     try {
-      stage.play({ ...scenarios.spec, seed: String(parseInteger(text, 0, MAX_SEED)) });
+      stage.play({ seed: String(parseInteger(text, 0, MAX_SEED)) });
       setProblem("");
     } catch (error) {
       setProblem(`Invalid seed. ${(error as RangeError).message}`);

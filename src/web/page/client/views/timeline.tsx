@@ -147,7 +147,7 @@ function Slider(
   if (loaded === undefined) return null;
   const { history, known, run } = loaded;
   const t = player.t.value;
-  const from = hasStrip ? Math.min(player.beginning, t) : history.start;
+  const from = Math.max(history.start, hasStrip ? Math.min(player.beginning, t) : -Infinity);
   const to = Math.max(known, run.until ?? 0);
   return (
     <>

@@ -1,0 +1,70 @@
+// Lists the faults that are in effect at one time, as the user injected them and can end them.
+
+import { FAULT_ROWS, type FaultVerb } from "../../../p2p/cluster/faults/fault_table.ts";
+import { type FaultPeriod, isBlocking, type Link, SINGLE_MESSAGE_FAULT_MS } from "./faults.ts";
+import type { RunHistory } from "./history.ts";
+
+export interface ActiveFault {
+  /** The IDs by which the fault is undone. Empty for a peer that only a restart brings back. */
+  readonly ids: readonly string[];
+  readonly verb: string;
+  /** A short name, such as `paused` or `lossy links`. */
+  readonly label: string;
+  /** The IDs of the peers that the fault is aimed at. */
+  readonly targets: readonly string[];
+  /** The links that the fault blocks completely. */
+  readonly blocked: readonly Link[];
+}
+
+/** A running cluster reports one network fault in parts, within this many milliseconds. */
+const MAX_PART_GAP_MS = 50;
+
+export function listActiveFaults(history: RunHistory, t: number): ActiveFault[] {
+  const groups: FaultPeriod[][] = [];
+  for (const fault of history.faults.at(t)) {
+    const last = groups.at(-1)?.at(-1);
+    if (fault.verb === "link" && fault.to - fault.from <= SINGLE_MESSAGE_FAULT_MS) continue;
+    if (last !== undefined && isNextPart(last, fault)) groups.at(-1)!.push(fault);
+    else groups.push([fault]);
+  }
+  const faults = groups.map((parts): ActiveFault => {
+    const { verb, details, peers } = parts[0]!;
+    const links = parts.flatMap(({ links }) => links);
+    return {
+      ids: parts.map(({ id }) => id),
+      verb,
+      label: nameFault(parts[0]!),
+      targets: (links.length > 0 ? findHubs(links) : peers).map((peer) => history.peers[peer]!),
+      blocked: isBlocking(verb, details) ? links : [],
+    };
+  });
+  const held = faults.flatMap(({ verb, targets }) => verb === "crash" ? targets : []);
+  const down = history.peers.filter((id, peer) =>
+    history.at(peer, t)?.role === "down" && !history.restarts.isExpected(id, t) &&
+    !held.includes(id)
+  );
+  return [
+    ...faults,
+    ...down.map((id) => ({ ids: [], verb: "crash", label: "down", targets: [id], blocked: [] })),
+  ];
+}
+
+/** Only a running cluster numbers its faults, so the faults of a scenario never match. */
+function isNextPart(last: FaultPeriod, next: FaultPeriod): boolean {
+  return last.verb === "link" && Number(next.id) === Number(last.id) + 1 &&
+    next.from - last.from <= MAX_PART_GAP_MS && nameFault(next) === nameFault(last);
+}
+
+function nameFault({ verb, details }: FaultPeriod): string {
+  if (isBlocking(verb, details)) return "cut off";
+  if (verb === "link") return details["loss"] ? "lossy links" : "link fault";
+  return verb === "registry" ? "registry down" : FAULT_ROWS[verb as FaultVerb]?.label ?? "down";
+}
+
+/** Returns the peers that have the most of `links`, such as the smaller side of a partition. */
+function findHubs(links: readonly Link[]): number[] {
+  const counts: number[] = [];
+  for (const peer of links.flat()) counts[peer] = (counts[peer] ?? 0) + 1;
+  const most = Math.max(...Object.values(counts));
+  return counts.flatMap((count, peer) => count === most ? peer : []);
+}
