@@ -73,6 +73,8 @@ export interface Io {
   open(target: string): Promise<boolean>;
   /** Calls `fn` each time the process is asked to stop. */
   onStop(fn: (stop: StopReason) => void): StopSubscription;
+  /** Moves the console output of the user's code to stderr, so that stdout has only results. */
+  divertConsole?(): Promise<Disposable>;
   /** Terminates the process immediately, without cleanup. */
   exit(code: number): void;
   /** The milliseconds between the steps of `troupe demo` on a terminal. Default: 900. */

@@ -3,10 +3,12 @@
 
 import "./environment.ts";
 import process from "node:process";
+import { consoleEcho } from "../lab/run/console_echo.ts";
 import { EXIT } from "./exit_codes.ts";
 import { main } from "./run.ts";
 import { processIo } from "./process_io.ts";
 
+consoleEcho.isEnabled = false;
 const exitCode = await main(process.argv.slice(2), processIo());
 process.exitCode = exitCode;
 // After a hangup, a normal exit dumps core because Node cannot restore the closed terminal, so

@@ -76,6 +76,10 @@ export function processIo(): Io {
         },
       };
     },
+    async divertConsole() {
+      const threads = await import("../actors/runtime/threads/redirect_console.ts");
+      return threads.divertConsoleToStderr();
+    },
     exit: (code) => process.exit(code),
   };
 }

@@ -176,6 +176,7 @@ function applyDefinition(
       const options = command.optsWithGlobals();
       if (definition.needsNoCleanup) stopping.restoreDefaultSignals();
       const context = createCommandContext(options, command.args, io, stopping);
+      using _console = context.json ? await io.divertConsole?.() : undefined;
       const ended = definition.run(options, context);
       // The hint about --cluster is useful only if the command has that option and it was not
       // given.

@@ -13,7 +13,7 @@ const KEY = "troupe.console";
 
 type Print = (text: string) => void;
 
-/** The color depth of each stream in bits. It is 0 if the stream is not a terminal. */
+/** The color depth of each stream in bits. It is 0 if the stream is not redirected. */
 interface Streams {
   readonly stdout: number;
   readonly stderr: number;
@@ -24,14 +24,25 @@ interface Streams {
  * Applies to this thread and to the threads that start later.
  */
 export function redirectConsole(print: Print): Disposable {
-  const streams = { stdout: colorDepthOf(process.stdout), stderr: colorDepthOf(process.stderr) };
+  const outer = getEnvironmentData(KEY) as Streams | false | undefined;
+  const stdout = outer ? outer.stdout : colorDepthOf(process.stdout);
+  return redirect({ stdout, stderr: colorDepthOf(process.stderr) }, print);
+}
+
+/** Like {@linkcode redirectConsole}, but moves the console's standard output to standard error. */
+export function divertConsoleToStderr(): Disposable {
+  return redirect({ stdout: 1, stderr: 0 }, (text) => void process.stderr.write(`${text}\n`));
+}
+
+function redirect(streams: Streams, print: Print): Disposable {
+  const outer = getEnvironmentData(KEY) ?? false;
   setEnvironmentData(KEY, streams);
   const original = { ...console };
   replaceConsole(streams, print);
   return {
     [Symbol.dispose]() {
       Object.assign(console, original);
-      setEnvironmentData(KEY, false);
+      setEnvironmentData(KEY, outer);
     },
   };
 }

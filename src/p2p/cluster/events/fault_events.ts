@@ -121,6 +121,15 @@ export interface LabEventMap {
     /** Set if an undelivered message was not lost, but still on its way when the run ended. */
     readonly inFlight?: true;
   };
+  /** In a simulated scenario with `system`, `actor` called `method` of the console. */
+  "lab.log": {
+    /** The actor, or its thread if that has several actors and the caller is unknown. */
+    readonly actor: string;
+    /** The method of the console, such as `log` or `error`. */
+    readonly method: string;
+    /** The output, without its last line break. */
+    readonly text: string;
+  };
   /** A peer arrived, and started a download that has `arrivals` in the scenario's workload. */
   "lab.arrival": {
     /** The ID of the task. */
