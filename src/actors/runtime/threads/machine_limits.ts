@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
 import process from "node:process";
-import { isPermitted } from "./portability.ts";
+import { isPermitted } from "../core/permissions.ts";
 
 export interface MachineLimits {
   /** A CPU quota can make this a fraction, such as 0.5. */

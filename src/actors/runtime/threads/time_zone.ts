@@ -2,7 +2,7 @@
 
 import process from "node:process";
 import { InvalidOptionError } from "../../errors.ts";
-import { isPermitted } from "./portability.ts";
+import { isPermitted } from "../core/permissions.ts";
 
 /** @throws InvalidOptionError if `zone`, a thread's `TZ`, is not the time zone of the process */
 export function checkTimeZone(zone: string | undefined): void {

@@ -2,6 +2,7 @@
 
 import process from "node:process";
 import timers from "node:timers";
+import { isInspectorOpen } from "../../runtime/core/debugging.ts";
 import { NotReachedError, StalledError, TimeStandsError } from "../errors.ts";
 import type { PendingResult } from "../loop/pending_results.ts";
 import { formatNames } from "../trace/format_value.ts";
@@ -84,7 +85,10 @@ export class StallWatchdog {
       stalledMs = stall?.progress === progress ? stalledMs + intervalMs : 0;
       progress = stall?.progress;
       if (stall === undefined) return;
-      if (stalledMs >= (this.#timeoutMs ?? stall.timeoutMs)) return fail();
+      const isOverdue = stalledMs >= (this.#timeoutMs ?? stall.timeoutMs);
+      // A pause of this thread counts as one check, but a debugger may also hold the real work.
+      const mayBeHeld = isOverdue && stall.error instanceof TimeStandsError && isInspectorOpen();
+      if (isOverdue && !mayBeHeld) return fail();
       if (hasWarned || stalledMs < stall.warningMs) return;
       hasWarned = true;
       timer.unref();
