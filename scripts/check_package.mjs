@@ -2,7 +2,7 @@
 // and the sources for JSR. Worker threads must start in each case. Run `node
 // scripts/check_package.mjs` after a build. With `--demo`, only the installed tarball's demo runs.
 // With `--bun COMMAND...`, only a threaded program runs, on the Bun that COMMAND starts.
-// With `--tools`, troupe runs under Jest and from traced output instead.
+// With `--tools`, troupe runs under Jest and Vitest, and from traced output instead.
 import { execFileSync } from "node:child_process";
 import {
   cpSync,
@@ -23,9 +23,8 @@ import { pathToFileURL } from "node:url";
 import { filesUnder, root } from "./files.mjs";
 
 const DENO = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).scripts.deno.split(" ");
-const TOOLS = ["jest@30.5.2", "@vercel/nft@1.11.23", "next@16.5.3"];
-/** The binary of esbuild takes 11 MiB of this limit. */
-const MAX_INSTALLED_MIB = 40;
+const TOOLS = ["jest@30.5.2", "vitest@4.1.12", "tsx@4.23.16", "@vercel/nft@1.11.23", "next@16.5.3"];
+const MAX_INSTALLED_MIB = 30;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
 // Use a short, private runtime folder, because the path of a Unix socket is limited to 103 bytes.
@@ -81,14 +80,15 @@ if (isMainThread) {
  * @param {string} what
  * @param {string[]} command
  * @param {string} [cwd]
+ * @param {Record<string, string>} [variables] additional environment variables
  */
-function run(what, command, cwd = app) {
+function run(what, command, cwd = app, variables = {}) {
   console.log(`-- ${what}: ${command.join(" ")}`);
   const [program = "", ...args] = command;
   try {
     return execFileSync(program, args, {
       cwd,
-      env,
+      env: { ...env, ...variables },
       encoding: "utf8",
       timeout: 240_000,
       stdio: ["ignore", "pipe", "pipe"],
@@ -152,10 +152,8 @@ function installTarball() {
     '{ "name": "app", "private": true, "type": "module" }\n',
   );
   run("install", ["npm", "install", "--silent", "--no-audit", "--no-fund", tarball]);
-  // Count each file once, because three paths link to the binary of esbuild.
-  const files = filesUnder("node_modules", app).map((path) => statSync(join(app, path)));
-  const sizes = new Map(files.map(({ ino, size }) => [ino, size]));
-  const mib = [...sizes.values()].reduce((sum, size) => sum + size, 0) / 2 ** 20;
+  const sizes = filesUnder("node_modules", app).map((path) => statSync(join(app, path)).size);
+  const mib = sizes.reduce((sum, size) => sum + size, 0) / 2 ** 20;
   console.log(`The installation takes ${mib.toFixed(1)} MiB.`);
   if (mib > MAX_INSTALLED_MIB) throw new Error(`The limit is ${MAX_INSTALLED_MIB} MiB`);
   return tarball;
@@ -244,7 +242,7 @@ function checkInstallations(tarball) {
   const knownImports = [
     "actors/runtime/core/import_module",
     ...Array(2).fill("actors/runtime/threads/run_script"),
-    ...Array(2).fill("actors/testing/virtual/bundles"),
+    ...Array(2).fill("actors/testing/virtual/modules/sources"),
     "lab/sweep/runtime_resolvers",
   ];
   const knownResolutions = [
@@ -262,12 +260,19 @@ function checkInstallations(tarball) {
   console.log(`troupe ${version}: the package works`);
 }
 
-/** Checks troupe under Jest, and in traced output such as the standalone output of Next.js. */
+/** Checks troupe under test runners, and in traced output such as the standalone output of Next.js. */
 async function checkTools() {
   cpSync(join(root, "scripts", "package"), app, { recursive: true });
   run("install tools", ["npm", "install", "--ignore-scripts", "--no-audit", ...TOOLS]);
   const jest = [process.execPath, "--experimental-vm-modules", "node_modules/jest/bin/jest.js"];
-  run("Jest", [...jest, "--transform={}", "--testTimeout=60000"]);
+  const vitest = [process.execPath, "node_modules/vitest/vitest.mjs", "run", "--globals"];
+  // With a loader, a simulated thread reads its modules in another way.
+  for (const NODE_OPTIONS of ["", "--import=tsx"]) {
+    const [common, note] = ["--testTimeout=60000", NODE_OPTIONS && ` with ${NODE_OPTIONS}`];
+    run(`Jest${note}`, [...jest, "--transform={}", common], app, { NODE_OPTIONS });
+    rmSync(join(app, "data"), { recursive: true });
+    run(`Vitest${note}`, [...vitest, common, "simulation.test"], app, { NODE_OPTIONS });
+  }
 
   const { nodeFileTrace } = createRequire(join(app, "package.json"))("@vercel/nft");
   const { fileList } = await nodeFileTrace([join(app, "app", "route.js")], { base: app });

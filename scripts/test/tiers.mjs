@@ -62,7 +62,7 @@ export const RUNTIME_TESTS = [
   "/docs/programs.",
   "/docs/deno_project.",
   "/sweep/deno_scopes.",
-  "/testing/deno_workspace.",
+  "/testing/modules/",
   "/sweep/aliases.int.",
   // Determinism
   "/determinism.",

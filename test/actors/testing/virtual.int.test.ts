@@ -288,7 +288,7 @@ test("an unsimulated API call is reported with its source line, even in a fresh 
     const ref = await world.spawn((await world.load<typeof Client>(CLIENT)).default);
     ref.tell.reach();
     await inActor(world, () => fs.existsSync("nothing"));
-    await inActor(world, () => void promisify(zlib.gzip)("text"));
+    await inActor(world, () => void zlib.createGzip());
     throw new Error("of the test");
   });
   const lines = (await readFile(CLIENT, "utf8")).split("\n");
@@ -299,7 +299,7 @@ test("an unsimulated API call is reported with its source line, even in a fresh 
   );
   // Deno's cannot be replaced.
   if (RUNTIME === "node") {
-    assert.match(message, /\nAn actor uses zlib\.gzip at .+virtual\.int\.test\.[jt]s:\d+, /);
+    assert.match(message, /\nAn actor uses zlib\.createGzip at .+virtual\.int\.test\.[jt]s:\d+, /);
   }
   assert.match(message, /\nAn actor uses fs\.existsSync at .+virtual\.int\.test\.[jt]s:\d+, /);
 });

@@ -1,15 +1,13 @@
 import assert from "node:assert/strict";
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
-import { fromModule } from "../../../src/mod.ts";
-import { simulate } from "../../../src/testing.ts";
-import { type TempDir, tempDir } from "../../support/temp_dir.ts";
+import { fromModule } from "../../../../src/mod.ts";
+import { simulate } from "../../../../src/testing.ts";
+import type { TempDir } from "../../../support/temp_dir.ts";
+import { createProject as createFolder, IMPORT_ACTOR } from "./project.ts";
 
-const TROUPE = new URL(`../../../src/mod${extname(import.meta.url)}`, import.meta.url);
-const IMPORT = `import { actor, fromModule } from "${TROUPE}";`;
-
-const COUNTER = `${IMPORT}
+const COUNTER = `${IMPORT_ACTOR}
 import { isMainThread } from "node:worker_threads";
 import { state } from "./state.mjs";
 export default actor(() => ({
@@ -18,15 +16,12 @@ export default actor(() => ({
   fail() { throw new Error("on line 7"); },
 }));`;
 
-async function createProject(files: Record<string, string> = {}): Promise<TempDir> {
-  const dir = await tempDir();
-  const all = {
+function createProject(files: Record<string, string> = {}): Promise<TempDir> {
+  return createFolder({
     "counter.mjs": COUNTER,
     "state.mjs": "export const state = { count: 0 };",
     ...files,
-  };
-  for (const [name, text] of Object.entries(all)) await dir.write(name, text);
-  return dir;
+  });
 }
 
 const urlOf = (dir: TempDir, name: string): URL => pathToFileURL(join(dir.path, name));
@@ -53,6 +48,28 @@ describe("the modules of a simulated thread", () => {
     await using shared = await simulate({ seed: 1, freshModules: false });
     await (await shared.spawn(counter)).ask.add();
     assert.equal((await import(urlOf(dir, "state.mjs").href)).state.count, 2);
+  });
+
+  it("are shared by everything that one thread loads", async () => {
+    await using dir = await createProject({ "other.mjs": 'export { state } from "./state.mjs";' });
+    await using world = await simulate({ seed: 1 });
+    const first = await world.load(urlOf(dir, "state.mjs"));
+    assert.equal((await world.load(urlOf(dir, "other.mjs"))).state, first.state);
+  });
+
+  it("load in the same order, whether or not an earlier world has read them", async () => {
+    await using dir = await createProject({
+      "new.mjs": "",
+      "race.mjs": `export const order = [], start = performance.now();
+        const load = (name) => import(name).then(() => order.push(name));
+        await Promise.all([load("./new.mjs"), load("node:path"), Promise.resolve().then(() => order.push("tick"))]);
+        export const took = performance.now() - start;`,
+    });
+    for (const seed of [1, 2]) {
+      await using world = await simulate({ seed });
+      const { order, took } = await world.load(urlOf(dir, "race.mjs"));
+      assert.deepEqual([order, took], [["tick", "./new.mjs", "node:path"], 0]);
+    }
   });
 
   it("show their source positions in stack traces", async () => {

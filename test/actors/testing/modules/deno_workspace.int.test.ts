@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { runInProject, troupeImports } from "../../docs/deno_project.ts";
-import { ON_DENO } from "../../docs/troupe.ts";
+import { runInProject, troupeImports } from "../../../docs/deno_project.ts";
+import { ON_DENO } from "../../../docs/troupe.ts";
 
 test("world.load prefers a Deno workspace member's import to the root's", {
   skip: !ON_DENO && "only Deno has import maps",

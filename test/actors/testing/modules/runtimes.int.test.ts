@@ -1,0 +1,115 @@
+import assert from "node:assert/strict";
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import process from "node:process";
+import { test } from "node:test";
+import { createProject, IMPORT_ACTOR, IMPORTS, ON_DENO, runMain, runRuntime } from "./project.ts";
+
+/** Prints the result of `run()` in a simulated thread, or the reason why its actor did not start. */
+const createMain = (file = "actor.mjs", setup = "") =>
+  `${IMPORTS}
+${setup}
+const world = await simulate({ seed: 1 });
+const started = world.spawn(fromModule(new URL("${file}", import.meta.url)));
+console.log(await started.then((ref) => ref.ask.run(), (error) => error.message));
+await world.close();`;
+
+const createActor = (head: string, result: string) =>
+  `${IMPORT_ACTOR}\n${head}\nexport default actor(() => ({ run: () => ${result} }));`;
+
+test("a runtime whose loader works differently fails with the name of freshModules", async () => {
+  const changes = [
+    // This `require()` runs a file without `_compile`, and that one ignores its format argument.
+    "Module.prototype.load = () => {}; Module._extensions['.cjs'] = () => {};",
+    "const { _compile } = Module.prototype; Module.prototype._compile = function (text, path) { return _compile.call(this, text, path, 'commonjs'); };",
+  ];
+  for (const change of changes) {
+    await using dir = await createProject({
+      "main.mjs": createMain("actor.mjs", `import Module from "node:module"; ${change}`),
+      "actor.mjs": createActor("", '"started"'),
+    });
+    assert.match((await runMain(dir)).stdout, /cannot copy .* set freshModules: false/);
+  }
+});
+
+test("syntax that only the runtime understands fails with the name of freshModules", {
+  skip: parseInt(process.versions.node) < 26 && !ON_DENO && "it lacks source phase imports",
+}, async () => {
+  await using dir = await createProject({
+    "main.mjs": createMain(),
+    "actor.mjs": createActor('const load = () => import.source("./a.wasm");', '"started"'),
+  });
+  assert.match((await runMain(dir)).stdout, /cannot copy .*actor\.mjs .* set freshModules: false/);
+});
+
+test("a TypeScript actor names tsx if the runtime cannot load it", {
+  skip: (ON_DENO || Boolean(process.features.typescript)) && "it knows TypeScript",
+}, async () => {
+  await using dir = await createProject({
+    "main.mjs": createMain("actor.mts"),
+    "actor.mts": createActor("const answer: number = 42;", "answer"),
+  });
+  assert.match((await runMain(dir)).stdout, /cannot load this TypeScript .*--import=tsx/);
+  assert.equal((await runMain(dir, [`--import=${import.meta.resolve("tsx")}`])).stdout, "42\n");
+});
+
+test("a simulated thread gets the export conditions of the process", {
+  skip: ON_DENO && "with troupe's configuration, it ignores this package.json",
+}, async () => {
+  await using dir = await createProject({
+    "package.json": '{ "imports": { "#db": { "test": "./test.mjs", "default": "./real.mjs" } } }',
+    "test.mjs": 'export default "test";',
+    "real.mjs": 'export default "real";',
+    "main.mjs": createMain(),
+    "actor.mjs": createActor('import name from "#db";', "name"),
+  });
+  assert.equal((await runMain(dir, ["--conditions=test"])).stdout, "test\n");
+});
+
+test("a module without a local file is shared, with a warning", async () => {
+  await using dir = await createProject({
+    "main.mjs": createMain(),
+    "actor.mjs": createActor('import one from "data:text/javascript,export default 1";', "one"),
+  });
+  const { stdout, stderr } = await runMain(dir);
+  assert.equal(stdout, "1\n");
+  assert.match(stderr, /cannot copy "data:.* All threads share this module/);
+});
+
+test("I/O that is not simulated names freshModules only at the top level of a module", async () => {
+  await using dir = await createProject({
+    "main.mjs": createMain(),
+    "actor.mjs": createActor(
+      'import zlib from "node:zlib"; zlib.createGzip();',
+      "!zlib.createGunzip()",
+    ),
+  });
+  const { stderr } = await runMain(dir);
+  assert.match(stderr, /uses zlib\.createGzip at .* set freshModules: false/);
+  assert.match(stderr, /uses zlib\.createGunzip at .* ctx\.real\(\(\) => \.\.\.\)\.$/m);
+});
+
+const COVERED = createActor('function used() { return "used"; }\nfunction unused() {}', "used()");
+
+test("V8's coverage counts the code of a copy at its place in the file", {
+  skip: ON_DENO && "it leaves copies out",
+}, async () => {
+  await using dir = await createProject({ "main.mjs": createMain(), "actor.mjs": COVERED });
+  await runMain(dir, [], { NODE_V8_COVERAGE: "coverage" });
+  const [report] = await readdir(join(dir.path, "coverage"));
+  const { result } = JSON.parse(await readFile(join(dir.path, "coverage", report), "utf8"));
+  const called = result.filter(({ url }) => url.endsWith("/actor.mjs"))
+    .flatMap(({ functions }) => functions)
+    .filter(({ functionName, ranges }) => functionName.endsWith("used") && ranges[0].count > 0)
+    .map(({ ranges: [range] }) => COVERED.slice(range.startOffset, range.endOffset));
+  assert.deepEqual(called, ['function used() { return "used"; }']);
+});
+
+test("deno coverage reports on a program that has run copies", {
+  skip: !ON_DENO && "it needs Deno",
+}, async () => {
+  await using dir = await createProject({ "main.mjs": createMain(), "actor.mjs": COVERED });
+  assert.equal((await runMain(dir, ["--coverage=coverage"])).stdout, "used\n");
+  const { stdout } = await runRuntime(dir, ["coverage", "--include=(main|actor).mjs", "coverage"]);
+  assert.match(stdout, /main\.mjs/);
+});
