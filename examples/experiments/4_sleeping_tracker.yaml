@@ -6,7 +6,7 @@ faults:
 notes:
   - when: { event: fault.pause, after: 50ms }
     say: "{peer} is paused.\n\nA long garbage collection has the same effect. The tracker’s ring shows the time left on its lease."
-  - when: { event: fault.pause, after: 135ms }
+  - when: { event: fault.pause, after: 125ms }
     say: "The lease expires first.\n\nIt is slightly shorter than the followers’ election timeout, so it ends before a new election starts."
   - when: { event: win, nth: 2, after: 60ms }
     say: "{peer} leads.\nBut {previous} does not know!\n\nA paused peer handles no messages, so it cannot learn that it was replaced."

@@ -126,3 +126,5 @@ different upload speeds:
   - scenarios#physical-lines
 which peer finished first:
   - reports#results-by-peer
+crash an actor from code:
+  - faults

@@ -167,6 +167,7 @@ export function listThreads({ threads, nodes, measurements }: Inspection): Threa
       heapUsed,
       silentMs,
       actors,
+      isStale: (state !== "starting" && state !== "zombie" && !listed.has(node)) || undefined,
       usage: measured?.total ?? emptyUsage(),
     };
   });

@@ -2,7 +2,7 @@
 
 import { printable } from "../util/text.ts";
 import { formatBytes, formatCount, formatDuration } from "../util/units.ts";
-import type { ActorRow, ProgramInfo } from "./protocol.ts";
+import type { ActorRow, ProgramInfo, ThreadRow } from "./protocol.ts";
 
 const EXACT = new Intl.NumberFormat("en");
 /** The slowest method of an actor is mentioned in its row if a call took at least this long. */
@@ -11,6 +11,14 @@ const NOTABLE_CALL_MS = 20;
 /** Formats a count with its noun, such as `10,000 actors`. */
 export function formatQuantity(count: number, noun: string, plural: string = `${noun}s`): string {
   return `${EXACT.format(count)} ${count === 1 ? noun : plural}`;
+}
+
+/** Returns a sentence that names the threads that did not reply, if there are any. */
+export function describeStaleThreads(threads: readonly ThreadRow[]): string | undefined {
+  const ids = threads.flatMap(({ id, isStale }) => isStale ? id : []);
+  if (ids.length === 0) return undefined;
+  const subject = ids.length === 1 ? `Thread ${ids[0]} does` : `Threads ${ids.join(", ")} do`;
+  return `${subject} not reply, so actors may be missing from this list.`;
 }
 
 /** Returns the running method and its duration, or else the state of the actor or group. */

@@ -1,5 +1,6 @@
 // Merges the groups that the threads report, and decides where the table lists each group.
 
+import { prefixOf } from "../key_protocol/routing.ts";
 import type { ActorTree } from "../runtime/core/inspect.ts";
 import type { MeasuredActor, MeasuredGroup, Measurements } from "../runtime/core/usage.ts";
 
@@ -73,9 +74,10 @@ export class Groups {
   /** Puts the longest running calls first, and then the most work. */
   #sortMembers({ members }: Group): void {
     members.sort((a, b) => {
-      const [first, second] = [this.#measured.get(a.id)!, this.#measured.get(b.id)!];
-      return second.blockedMs - first.blockedMs ||
-        second.usage.busyMs - first.usage.busyMs;
+      const [first, second] = [this.#measured.get(a.id), this.#measured.get(b.id)];
+      return (second?.blockedMs ?? b.current?.sinceMs ?? 0) -
+          (first?.blockedMs ?? a.current?.sinceMs ?? 0) ||
+        (second?.usage.busyMs ?? 0) - (first?.usage.busyMs ?? 0);
     });
   }
 
@@ -95,8 +97,15 @@ export class Groups {
       group.parts.push(part);
       for (const { name, size } of part.backlogs) this.#backlogs.set(name, size);
     }
+    const reporting = new Set(parts.map(({ node }) => node));
+    const keyed = new Map(
+      parts.flatMap(({ isKeyed, label, key }) => isKeyed ? [[label, key]] : []),
+    );
     for (const actor of this.#actors.values()) {
-      const key = this.#measured.get(actor.id)?.group;
+      // A thread that has never replied has not named the groups of its keys, but their names do.
+      const key = actor.stale && !reporting.has(actor.node) && actor.name !== undefined
+        ? keyed.get(`${prefixOf(actor.name)}/*`)
+        : this.#measured.get(actor.id)?.group;
       if (key === undefined || actor.childId !== undefined || actor.pool !== undefined) continue;
       this.#groups.get(key)?.members.push(actor);
     }

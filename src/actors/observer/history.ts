@@ -7,6 +7,8 @@ export const HISTORY_MS = 60_000;
 /** An actor that is missing from the snapshots for at most this long keeps its history. */
 const RESTART_GAP_MS = 10_000;
 const SMOOTHED_SAMPLES = 5;
+/** A snapshot is taken only between blocks, so two close snapshots would show too small a share. */
+const MIN_BLOCKED_WINDOW_MS = 900;
 
 /** The measurements of one actor, or of the whole system. All arrays end at the latest snapshot. */
 export interface Series {
@@ -40,12 +42,15 @@ export class ObservedHistory {
   #previous = new Map<string, ActorRow>();
   #actors: readonly TrackedActor[] = [];
   #threads: Snapshot["threads"] = [];
+  readonly #blocked: { readonly at: number; readonly ms: number }[] = [];
 
   get actors(): readonly TrackedActor[] {
     return this.#actors;
   }
 
-  add({ at, actors, threads }: Pick<Snapshot, "at" | "actors" | "threads">): void {
+  add(
+    { at, actors, threads, blockedMs }: Pick<Snapshot, "at" | "actors" | "threads" | "blockedMs">,
+  ): void {
     const elapsedMs = at - (this.times.at(-1) ?? at);
     this.times.push(at);
     while (at - (this.times[1] ?? at) >= HISTORY_MS) this.times.shift();
@@ -81,13 +86,24 @@ export class ObservedHistory {
       append(series, row.kind === "worker" || row.kind === "group" ? own : { ...own, ...subtree });
       tracked.push({ row, series, descendants: subtree.rows - 1 });
     }
-    append(this.total, sampleThreads(threads, this.#threads, sumsByDepth[0]?.queued ?? 0));
+    const total = sampleThreads(threads, this.#threads, sumsByDepth[0]?.queued ?? 0);
+    // The estimate of the blocked time can miss short handlers, which are timed exactly.
+    const blockingMs = Math.max(total.blockingMs, this.#addBlocked(at, blockedMs) * elapsedMs);
+    append(this.total, { ...total, busyMs: blockingMs, blockingMs });
     this.#actors = tracked.reverse();
     this.#threads = threads;
     for (const [key, { series, seenAt }] of this.#series) {
       if (at - seenAt > RESTART_GAP_MS) this.#series.delete(key);
       else if (seenAt < at) append(series, NO_SAMPLE);
     }
+  }
+
+  /** Records the main thread's blocked time, and returns its recent share. */
+  #addBlocked(at: number, ms: number = 0): number {
+    const readings = this.#blocked;
+    readings.push({ at, ms });
+    while (at - (readings[1]?.at ?? at) >= MIN_BLOCKED_WINDOW_MS) readings.shift();
+    return (ms - readings[0]!.ms) / (at - readings[0]!.at || 1);
   }
 }
 

@@ -27,7 +27,9 @@ export function findNotableMembers(rows: readonly ActorRow[]): Set<ActorRow> {
   const notable = new Set<ActorRow>();
   const groupsByDepth: { readonly hotMs: number; room: number }[] = [];
   for (const row of rows) {
-    const { group, depth, isMember, queued, blockedMs = 0, busyMs } = row;
+    const { group, depth, isMember, queued, busyMs, state, current } = row;
+    const blockedMs = (state === "unresponsive" ? current?.sinceMs : undefined) ?? row.blockedMs ??
+      0;
     if (group !== undefined) {
       const hotMs = Math.max(HOT_MS, HOT_FACTOR * busyMs / (group.running + group.exited));
       groupsByDepth[depth] = { hotMs, room: MAX_NOTABLE_MEMBERS };

@@ -2,6 +2,7 @@
 // full page.
 
 import { gzipSync } from "node:zlib";
+import { printable } from "../../actors/util/text.ts";
 
 /** A string of HTML or SVG that is already safe, and is not escaped again. */
 export class Markup {
@@ -55,7 +56,8 @@ const ENTITIES: Readonly<Record<string, string>> = {
 };
 
 function escapeHtml(text: string): string {
-  return text.replace(/[&<>"']/g, (sign) => ENTITIES[sign]!);
+  // A chart can be saved as SVG, and XML allows almost no control characters.
+  return text.replace(/[&<>"']|(?![\t\n\r])\p{Cc}/gu, (sign) => ENTITIES[sign] ?? printable(sign));
 }
 
 interface PageParts {

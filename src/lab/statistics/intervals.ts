@@ -44,7 +44,10 @@ export function isBinary(samples: readonly number[], unit: Unit): boolean {
 /** @param runs the samples of each run that has any */
 export function meanInterval(runs: readonly (readonly number[])[], unit: Unit): Uncertainty {
   const totals = runs.map(totalOf);
-  if (runs.length < MIN_RUNS_FOR_INTERVAL || !runs.every((run) => isBinary(run, unit))) {
+  // A count that is always 1 could as well be 2 in another run, so it is no proportion.
+  const isProportion = runs.every((run) => isBinary(run, unit)) &&
+    (unit === "part" || runs.some((run) => run.includes(0)));
+  if (runs.length < MIN_RUNS_FOR_INTERVAL || !isProportion) {
     return rateInterval(totals, unit);
   }
   const proportion = estimateMean(totals).value;

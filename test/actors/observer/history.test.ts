@@ -37,6 +37,16 @@ test("History takes the total from the threads, so it includes actors that have 
   assert.deepEqual([history.total.rates, history.total.blocking], [[120], [0.3]]);
 });
 
+test("History shows a main thread that code outside actors blocks, even between close snapshots", () => {
+  const history = new ObservedHistory();
+  for (const [at, blockedMs] of [[0, 50], [1_000, 850], [1_250, 1_050], [2_250, 1_050]] as const) {
+    history.add({ at, blockedMs, actors: [], threads: [thread("main", {})] });
+  }
+  history.add({ at: 3_250, blockedMs: 1_950, actors: [], threads: [] });
+  history.add({ at: 3_500, blockedMs: 1_950, actors: [], threads: [] });
+  assert.deepEqual(history.total.blocking, [0.8, 0.8, 0, 0.9, 0.72]);
+});
+
 test("History counts the members of a group once, and averages their waits", () => {
   const history = new ObservedHistory();
   const group = { running: 10, exited: 0, spawnedBy: undefined };

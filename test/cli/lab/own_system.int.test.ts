@@ -24,6 +24,23 @@ for (const [kind, check] of [["duplicate", "unique"], ["reorder", "ordered"]] as
   });
 }
 
+test("report does not present an earlier failure as the result of a fuzz that passed", async () => {
+  await using dir = await tempDir();
+  const text = `scenario: s\nsystem: ${
+    JSON.stringify(SYSTEM)
+  }\nparams: { count: 20, gap: 10 }\nuntil: 400ms`;
+  const file = await dir.write("s.yaml", text);
+  const fuzz = (...args: string[]) =>
+    troupe(["fuzz", file, "--jobs", "1", "--seed", "1", "--bail", ...args], dir.path);
+  assert.equal((await fuzz("--faults", "duplicate", "--seeds", "50")).code, 1);
+  assert.equal((await troupe(["report"], dir.path)).code, 0);
+  await fuzz("--faults", "pause", "--seeds", "3");
+  const { code, output } = await troupe(["report"], dir.path);
+  assert.equal(code, 2, output);
+  const [, id = ""] = /found no failure[^]* report (\S+)\./.exec(output) ?? [];
+  assert.equal((await troupe(["report", id], dir.path)).code, 0);
+});
+
 test("fuzz --set needs a file", async () => {
   const { code, output } = await troupe(["fuzz", "--set", "until=1s"], ".");
   assert.equal(code, 2);

@@ -69,7 +69,10 @@ describe("the interval of a mean", () => {
     ) {
       for (const [unit, copies] of [["count", 1], ["part", 5]] as const) {
         const lists = upTo(runs).map((n) => Array(copies).fill(n <= failures ? 1 : 0));
-        assert.deepEqual(rounded(measure("mean", lists, unit).ci), exact);
+        const { ci, noInterval } = measure("mean", lists, unit);
+        // A count that is always 1 is not limited to 1.
+        if (unit === "count" && failures === runs) assert.equal(noInterval, "no variation");
+        else assert.deepEqual(rounded(ci), exact);
       }
     }
     const zeros = oneEach(Array(20).fill(0));

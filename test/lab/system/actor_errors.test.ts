@@ -5,7 +5,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { moduleUrl } from "../../../src/actor.ts";
 import { FuzzCoverage } from "../../../src/cli/lab/fuzz_coverage.ts";
 import { parseScenario, runSchedule, summarise } from "../../../src/lab.ts";
-import { describeError, findPlace } from "../../../src/lab/system/actor_errors.ts";
+import { ActorErrors, describeError, findPlace } from "../../../src/lab/system/actor_errors.ts";
 import { runChain } from "./chain_support.ts";
 
 const LISTED = "until: 200ms\nexpect: { always: [no-errors] }";
@@ -168,4 +168,19 @@ test("findPlace() prefers the user's code to libraries and to the platform", () 
   ) {
     assert.equal(findPlace(error, folder), place);
   }
+});
+
+test("the details of an error list its callers and its causes", () => {
+  const folder = resolve("project");
+  const withStack = (error: Error, ...lines: number[]) => {
+    const frames = lines.map((line) => `    at f (${join(folder, "a.js")}:${line}:1)`);
+    return Object.assign(error, { stack: [String(error), ...frames].join("\n") });
+  };
+  const errors = new ActorErrors(join(folder, "system.js"));
+  const cause = withStack(new RangeError("inner"), 1, 2);
+  assert.equal(
+    errors.trace(withStack(new Error("outer", { cause }), 3)),
+    "Error: outer\n  at a.js:3:1\nCaused by RangeError: inner\n  at a.js:1:1\n  at a.js:2:1",
+  );
+  assert.equal(errors.trace(withStack(new Error("alone"), 3)), undefined);
 });

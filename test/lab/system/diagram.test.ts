@@ -218,3 +218,14 @@ test("the timeline shows operations that the history omits", () => {
   assert.doesNotMatch(sectionOf(page, "history"), /get\(249\d\)|slow/);
   assert.match(sectionOf(page, "timeline"), /slow\(\)[^]*get\(249\d\)/);
 });
+
+costly.test("held messages are lost when their sender crashes, and for that reason", async () => {
+  const { page } = await runRelay(`faults:
+  - { at: 50ms, do: link, who: a, to: b, hold: true, for: 200ms }
+  - { at: 150ms, do: crash, who: a }
+  - { at: 700ms, do: crash, who: b }`);
+  const rows = sectionOf(page, "history").split("<tr").filter((row) => /sent at 0\.11/.test(row));
+  const lost = rows.filter((row) => row.includes("tells b"));
+  assert.equal(lost.length, 3);
+  for (const row of lost) assert.match(row, /<td>0\.1[56]\d[^]*because its sender went down/);
+});

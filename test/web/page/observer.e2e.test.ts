@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Locator, Page } from "playwright-core";
-import { barriersOf } from "./played.ts";
+import { barriersOf, PATIENT } from "./played.ts";
+import { eventually } from "../../support/eventually.ts";
 import { noBrowser, openPage } from "../../support/browser.ts";
 import { ON_WINDOWS } from "../../support/system.ts";
 import { createSandbox, type Program, type Sandbox } from "../../actors/observer/processes.ts";
@@ -189,5 +190,31 @@ test("the observer's first screen shows a paused queue and a backlog", {
       assert.ok(y + height < 844, `${cause} is at ${y} for a width of ${width}`);
     }
   }
+  assert.deepEqual(wrong, []);
+});
+
+test("the observer counts a block outside actors, and admits that a blocked thread hides keys", {
+  skip: noBrowser,
+}, async () => {
+  await using sandbox = await createSandbox();
+  const program = await sandbox.startSystem({ observe: true, threads: { p: { size: 1 } } });
+  await program.command("blockPool");
+  await using opened = await openPage((await startWatch(sandbox)).url, { width: 1440 });
+  const { page, wrong } = opened;
+  await rowOf(page, "user/*").getByText("stale: its thread does not reply").waitFor();
+  await rowOf(page, "user/*").getByText("30 actors").waitFor();
+  await rowOf(page, "user/0").getByText(/^block\(\)/).waitFor();
+  await page.getByLabel("Find an actor").fill("user/17");
+  await rowOf(page, "user/17").getByText(/^stale/).waitFor();
+  await page.getByLabel("Find an actor").fill("user/unknown");
+  await page.getByText(/Thread t\d+ does not reply, so actors may be missing/).waitFor();
+  assert.equal(await page.getByText("No actor matches").count(), 0);
+  assert.match((await sandbox.troupe("tree")).stdout, /user\/\*.*stale[^]*actors may be missing/);
+
+  const summary = page.getByRole("region", { name: "Summary" });
+  await eventually("a blocked main thread", async () => {
+    await program.command("blockMain");
+    return /\b([3-9]\d|100) ?%/.test(await summary.innerText());
+  }, PATIENT);
   assert.deepEqual(wrong, []);
 });

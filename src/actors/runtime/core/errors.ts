@@ -27,15 +27,20 @@ export class UnresponsiveError extends TroupeError {
   /** The method that was blocking the thread, if known. */
   readonly method: string | undefined;
 
-  /** Creates the error for the thread `node` from the failure detector's findings. */
-  constructor(node: NodeId, { silentMs, phi, current }: Suspicion) {
+  /**
+   * Creates the error for the thread `node` from the failure detector's findings.
+   *
+   * @param isForKill whether the thread is terminated because it could not carry out a kill
+   */
+  constructor(node: NodeId, { silentMs, phi, current }: Suspicion, isForKill: boolean = false) {
     const work = current === undefined
       ? ""
       : ` while ${current.actor} was running "${current.method ?? "a method"}"`;
+    const ending = isForKill
+      ? "It was terminated, because one of its actors was killed and it could not end that actor"
+      : "Split up long computations, or raise liveness.acceptablePauseMs";
     super(
-      `Thread ${node} was unresponsive for ${
-        Math.round(silentMs)
-      } ms${work}. Split up long computations, or raise liveness.acceptablePauseMs`,
+      `Thread ${node} was unresponsive for ${Math.round(silentMs)} ms${work}. ${ending}`,
     );
     this.node = node;
     this.silentMs = silentMs;

@@ -4,7 +4,8 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { findFailedSetting } from "../../../lab/run_folder/matrix.ts";
-import { findLogs, findRun, RunNotFoundError } from "../../../lab/run_folder/read.ts";
+import { findLogs, findRun, listRuns, RunNotFoundError } from "../../../lab/run_folder/read.ts";
+import { isSuperseded } from "../../../lab/run_folder/superseded.ts";
 import type { ReportFacts } from "../../../web/page/report/mod.ts";
 import { writeReport, writeReportOfLogs } from "../../../web/page/report/mod.ts";
 import { UsageError } from "../../errors.ts";
@@ -55,6 +56,12 @@ async function runReport(
       `--out ${out} can hold only one report, but ${which.length} runs were given`,
       { hint: "Omit --out to write each report to its run folder." },
     );
+  }
+  const [newest] = args.length === 0 ? await listRuns(io.cwd) : [];
+  if (newest !== undefined && isSuperseded(newest)) {
+    throw new UsageError("The latest fuzz found no failure, so it saved no run to report", {
+      hint: `To report the failure of an earlier fuzz, run troupe report ${newest.id}.`,
+    });
   }
   if (out !== undefined) await checkWritable(resolveUserPath(io.cwd, out), "report");
   for (const name of which) {

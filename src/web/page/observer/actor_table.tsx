@@ -8,6 +8,7 @@ import { printable } from "../../../actors/util/text.ts";
 import {
   describeActivity,
   describeNote,
+  describeStaleThreads,
   formatQuantity,
   listLosses,
 } from "../../../actors/observer/describe.ts";
@@ -49,7 +50,8 @@ export function ActorTable(
 ): JSX.Element {
   const view = store.view.value;
   const visible = useMemo(() => listVisible(store.history.actors, view), [snapshot, view]);
-  const unlisted = describeUnlistedMatches(store.history.actors, visible, view);
+  const unlisted = describeStaleThreads(snapshot.threads) ??
+    describeUnlistedMatches(store.history.actors, visible, view);
   const [topRow, setTopRow] = useState(0);
   const scroller = useRef<HTMLDivElement>(null);
   const first = Math.max(0, Math.min(topRow, visible.length - MAX_VISIBLE_ROWS) - OVERSCAN_ROWS);
@@ -115,7 +117,7 @@ export function ActorTable(
           ))}
         </div>
       </div>
-      {visible.length === 0 && <p class="empty">No actor matches the search.</p>}
+      {visible.length === 0 && !unlisted && <p class="empty">No actor matches the search.</p>}
       <StoredMatches store={store} snapshot={snapshot} />
     </section>
   );

@@ -69,9 +69,10 @@ export function Threads({ snapshot }: { readonly snapshot: Snapshot }): JSX.Elem
 }
 
 /** Returns a running thread's actor count and heap size, or else the thread's state. */
-function describeThread({ state, actors, heapUsed, silentMs, pool }: ThreadRow): string {
+function describeThread({ state, actors, heapUsed, silentMs, pool, isStale }: ThreadRow): string {
   if (state === "starting") return state;
   if (state !== "running") return `${state} for ${formatDuration(silentMs)}`;
+  if (isStale) return "does not reply";
   const usage = `${formatQuantity(actors, "actor")} · ${formatBytes(heapUsed)}`;
   return pool === undefined ? usage : `${usage} · ${printable(pool)}`;
 }

@@ -118,6 +118,9 @@ ${defineSeries("dark")}
   .prose details::details-content { content-visibility: visible; }
   .fold > summary { list-style: none; }
   .wide, .history { max-height: none; overflow: visible; }
+  #peers table { width: 100%; font-size: 0.72rem; }
+  #peers :is(th, td) { padding-inline: 0.2rem; }
+  #peers th { white-space: normal; }
   #peers td:not(.number, :first-child, :has(svg)) { white-space: pre-line; }
   .figure-row figure { max-width: 48%; }
   .prose :is(figure, tr), #measured, #election { break-inside: avoid; }

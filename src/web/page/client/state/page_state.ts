@@ -381,8 +381,10 @@ export class PageState {
       const runs = isOver || ran || player.guided.value || player.playing.value;
       // If playback is paused, stop slightly after the fault so that its effect is visible.
       const seen = at + 1 + 5 * (player.loaded.value?.history.messages.medianLatency ?? 0);
+      // No caption leads playback past an undo, whose time is rounded up to 1/8 ms.
+      const captioned = at + (fault.verb === "undo" ? 0.127 : 0.002);
       player.restart(
-        player.guided.value ? at + 0.002 : runs && !player.prefersReducedMotion ? at : seen,
+        player.guided.value ? captioned : runs && !player.prefersReducedMotion ? at : seen,
         runs,
       );
       this.#recordChange(before);
