@@ -91,3 +91,17 @@ export function describeReason(reason: ExitReason): string {
       return reason.kind;
   }
 }
+
+const FROM_INHERITED_TELLS = new WeakSet<ExitReason>();
+
+/** Returns a copy of `reason` for which {@linkcode isFromInheritedTell} holds. */
+export function markInheritedTell(reason: ExitReason): ExitReason {
+  const copy = { ...reason };
+  FROM_INHERITED_TELLS.add(copy);
+  return copy;
+}
+
+/** Returns whether a tell that was already queued at a predecessor's exit has caused this exit. */
+export function isFromInheritedTell(reason: ExitReason): boolean {
+  return FROM_INHERITED_TELLS.has(reason);
+}

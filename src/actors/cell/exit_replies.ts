@@ -54,23 +54,19 @@ export class ExitReplies {
     this.#delayed.add(delayed);
   }
 
-  /** Returns a tell by name to its sender's node, after the actor's names are released. */
-  returnTell(tell: Request): void {
-    const { base, out, termination } = this.#node;
+  /** Lets a tell by name go to the name's next owner, after the actor's names are released. */
+  passOn(tell: Request): void {
+    const { out: { receivedTells }, termination } = this.#node;
     const cell = this.#cell;
     if (cell.state === "dead") {
-      termination.afterRelease(cell, () => out.returnTell(tell, "stopped"));
+      termination.afterRelease(cell, () => receivedTells.passOn(tell, cell));
     } else if (this.#tells.length < MAX_HELD_CREDITS) this.#tells.push(tell);
-    else base.deadLetter(cell.id, tell.method, "overrun");
+    else receivedTells.drop(tell, "overrun");
   }
 
-  /** Returns the tells that arrived while the actor was stopping. They follow the queued ones. */
-  returnLateTells(): void {
-    const { out } = this.#node;
-    for (const tell of this.#tells.splice(0)) {
-      if (this.#cell.state === "dead") this.returnTell(tell);
-      else out.returnTell(tell, "stopped");
-    }
+  /** Removes and returns the tells that arrived while the actor was stopping. */
+  takeLateTells(): Request[] {
+    return this.#tells.splice(0);
   }
 
   /**

@@ -30,8 +30,9 @@ export class HandlerWatchdog {
       const killed = ms === this.#limit;
       const kind = cell.key === undefined ? "actor.stuck" : "key.stuck";
       this.#node.base.event(kind, cell, { method, ms, killed });
-      if (killed) cell.kill(KILLED);
-      else this.blocked(method, ms);
+      if (!killed) return this.blocked(method, ms);
+      cell.blame(cell.current);
+      cell.kill(KILLED);
     }, ms - elapsed);
   }
 

@@ -2,13 +2,19 @@
 
 import type { TellOrigin } from "../cell/cell_node.ts";
 import { bytesOf, costOf, MAX_HELD_CREDITS } from "../cell/credits.ts";
+import { LedgerState } from "../cell/tell_ledger.ts";
 import { EncodedArgs } from "../codec/encode.ts";
 import type { TellEnvelope } from "../codec/envelope.ts";
 import { NO_BUFFERS } from "../codec/transfer.ts";
 import { ActorError, StashFullError } from "../errors.ts";
 import type { ActorId } from "../ids.ts";
 import { followsWithoutAsk, numberTell } from "../refs/call_sequence.ts";
-import type { NamedCallOptions, Sender, UnsentTell } from "../refs/make_ref.ts";
+import {
+  mergeCallOptions,
+  type NamedCallOptions,
+  type Sender,
+  type UnsentTell,
+} from "../refs/make_ref.ts";
 import { addKey, placeholderId } from "../refs/name_refs.ts";
 import type { MessagesOut } from "./messages_out.ts";
 import type { NodeBase } from "./node_base.ts";
@@ -35,6 +41,8 @@ interface Source {
   readonly by?: TellOrigin | undefined;
   /** The owner that has exited without beginning the tells, and the `why` of their dead letters. */
   readonly previous?: { readonly id: ActorId; readonly why: string };
+  /** The actor for which the tells are meant. Any other owner gets them only as its successor. */
+  readonly meantFor?: ActorId | undefined;
 }
 
 /** Consecutive tells that share one lookup. */
@@ -47,6 +55,8 @@ interface Batch {
   readonly ended: Promise<void>;
   /** Whether the code that began the lookup is still running. */
   isNew: boolean;
+  /** Whether the tells have waited for a restart, or have come back during a shutdown. */
+  readonly restart: { isAwaited: boolean };
 }
 
 /** The tells that wait for one name. */
@@ -77,13 +87,19 @@ export class WaitingTells {
    *
    * @throws StashFullError if too many tells wait for the name
    */
-  add(resolver: Resolver, by: TellOrigin | undefined, name: string, tell: RelayedTell): void {
+  add(
+    resolver: Resolver,
+    by: TellOrigin | undefined,
+    name: string,
+    tell: RelayedTell,
+    meantFor?: ActorId,
+  ): void {
     const queue = this.#queues.get(name);
     if (queue !== undefined && isFull(queue)) {
       throw new StashFullError(name, tell.method, queue.count);
     }
     const { method, args, options, relay } = tell;
-    const source = { lane: `${by?.id} ${by?.state}`, resolver, by };
+    const source = { lane: `${by?.id} ${by?.state} ${meantFor}`, resolver, by, meantFor };
     this.#enqueue(name, source, { method, args, options, relay, sequence: numberTell() });
   }
 
@@ -91,20 +107,33 @@ export class WaitingTells {
    * Takes back a tell whose receiver has exited without beginning it. A tell by name waits for the
    * next owner, and any other becomes a dead letter with `why`.
    *
-   * @param place where the tell was. Those that never left this node are newer than those that did.
+   * @param place where the tell was. Tells from different places do not leave together.
+   * @param state the state in which the receiver has left its ledger
    */
   takeBack(
-    { to, method, name, sequence, from, meta, args: value, coded, cost }: TellEnvelope,
+    tell: TellEnvelope,
     why: string,
-    place: "receiver" | "sender",
+    place: string,
+    state: LedgerState,
     transfer: readonly ArrayBuffer[] = NO_BUFFERS,
   ): void {
-    if (name === undefined || this.#base.closed) return this.#base.deadLetter(to, method, why);
+    const base = this.#base;
+    const { to, method, name, sequence, from, meta, args: value, coded, cost } = tell;
+    if (name === undefined || base.closed || state === LedgerState.discarded) {
+      return base.deadLetter(to, method, why, { isOwed: tell.hasWaited });
+    }
     const args = new EncodedArgs({ value, coded, transfer, bytes: bytesOf(cost) });
-    const options: NamedCallOptions = { name, isByName: true, ...(meta && { meta }) };
+    const options: NamedCallOptions = {
+      name,
+      isByName: true,
+      ...(from && { from }),
+      ...(meta && { meta }),
+      ...((tell.isInherited || state === LedgerState.exited) && { isInherited: true }),
+    };
     // A tell keeps its order only if it takes as many steps as its sender's asks do.
-    const resolver = from === undefined ? this.#base.outside : this.#resolver;
-    const source = { lane: `${place} ${to} ${from}`, resolver, previous: { id: to, why } };
+    const resolver = from === undefined ? base.outside : this.#resolver;
+    const lane = `${place} ${to} ${from}`;
+    const source = { lane, resolver, previous: { id: to, why }, meantFor: to };
     this.#enqueue(name, source, { method, args, options, sequence: sequence as number });
   }
 
@@ -117,12 +146,13 @@ export class WaitingTells {
     return batches && Promise.all([...batches].map(({ ended }) => ended));
   }
 
-  /** Turns the tells that {@linkcode whenSent} covers into dead letters, and returns them. */
-  drop(by: ActorId | undefined): { readonly to: ActorId; readonly count: number }[] {
-    return [...this.#bySender.get(by) ?? []].map((batch) => ({
-      to: batch.source.previous?.id ?? placeholderId(batch.name),
-      count: this.#drop(batch, "stopped"),
-    }));
+  /** Turns the tells that {@linkcode whenSent} covers into dead letters. */
+  drop(by: ActorId | undefined): void {
+    for (const batch of [...this.#bySender.get(by) ?? []]) this.#drop(batch, "stopped", true);
+  }
+
+  dropAll(): void {
+    for (const by of [...this.#bySender.keys()]) this.drop(by);
   }
 
   #enqueue(name: string, source: Source, tell: WaitingTell): void {
@@ -150,43 +180,53 @@ export class WaitingTells {
 
   #open(name: string, source: Source, { method, sequence }: WaitingTell): Batch {
     const { resolver, by, previous } = source;
-    const wait = { method, timeout: Infinity, signal: undefined, sequence, kind: "tell" } as const;
-    const ended = resolver.resolve(name, previous?.id, wait).then(
+    const shutsDown = this.#base.shutdownSequence < Infinity;
+    const restart = { isAwaited: previous !== undefined && shutsDown };
+    const onWait = (): void => void (restart.isAwaited = true);
+    const wait = { method, timeout: Infinity, signal: undefined, sequence, onWait };
+    const ended = resolver.resolve(name, previous?.id, { ...wait, kind: "tell" }).then(
       (owner) => this.#send(batch, owner),
-      (error) => void this.#drop(batch, error instanceof ActorError ? error.code : "noproc"),
+      (error) => this.#drop(batch, error instanceof ActorError ? error.code : "noproc"),
     );
-    const batch: Batch = { name, source, tells: [], ended, isNew: true };
+    const batch: Batch = { name, source, tells: [], ended, isNew: true, restart };
     void Promise.resolve().then(() => batch.isNew = false);
     this.#bySender.set(by?.id, (this.#bySender.get(by?.id) ?? new Set()).add(batch));
     return batch;
   }
 
   #send(batch: Batch, owner: ActorId | undefined): void {
-    const { name, source: { by, previous } } = batch;
-    if (previous !== undefined && (owner === undefined || owner === previous.id)) {
-      return void this.#drop(batch, previous.why);
+    const { names, shutdownSequence } = this.#base;
+    const { name, source: { by, previous, meantFor }, restart } = batch;
+    const isStranger = meantFor !== undefined && owner !== meantFor && !names.wasAwaited(name);
+    if (owner === undefined || owner === previous?.id || isStranger) {
+      return this.#drop(batch, previous?.why ?? "noproc");
     }
-    const to = owner ?? placeholderId(name);
-    const isKeyed = this.#base.names.isKeyed(name);
+    const isKeyed = names.isKeyed(name);
     for (const { method, args, options, relay, sequence } of this.#close(batch)) {
       const send: SendTell = (args, options) => {
         try {
-          this.#out.tell(by, to, method, args, options, sequence);
+          this.#out.tell(by, owner, method, args, options, sequence);
         } catch {
-          this.#base.deadLetter(to, method, "not_cloneable");
+          this.#base.deadLetter(owner, method, "not_cloneable");
         }
       };
-      const routed = isKeyed ? addKey(name, options) : options;
+      let routed = isKeyed ? addKey(name, options) : options;
+      if ((restart.isAwaited || previous !== undefined) && sequence < shutdownSequence) {
+        routed = mergeCallOptions(routed, { hasWaited: true });
+      }
       if (relay === undefined) send(args, routed);
-      else relay(to, routed, send);
+      else relay(owner, routed, send);
     }
   }
 
-  #drop(batch: Batch, why: string): number {
+  /** @param isCutShort whether the wait has not ended, so that an owner could still have come */
+  #drop(batch: Batch, why: string, isCutShort: boolean = false): void {
+    const base = this.#base;
     const to = batch.source.previous?.id ?? placeholderId(batch.name);
-    const tells = this.#close(batch);
-    for (const { method } of tells) this.#base.deadLetter(to, method, why);
-    return tells.length;
+    for (const { method, sequence } of this.#close(batch)) {
+      const isOwed = (batch.restart.isAwaited || isCutShort) && sequence < base.shutdownSequence;
+      base.deadLetter(to, method, why, { isOwed });
+    }
   }
 
   /** Removes `batch`, and returns its tells. */

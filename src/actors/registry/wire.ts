@@ -26,6 +26,8 @@ export interface NameRecord extends Claim {
    * registration. The registry sets this field only if the name was ever raised.
    */
   readonly afterRank?: number;
+  /** Set by the registry if `registry.expect()` was awaiting an owner of the name. */
+  readonly wasAwaited?: true;
 }
 
 export function isRouter(record: NameRecord): boolean {

@@ -42,6 +42,8 @@ export type SupervisorEvent =
      * restarting.
      */
     readonly held?: boolean;
+    /** Whether a tell that was already queued at an earlier exit has caused this exit. */
+    readonly isInherited?: boolean;
     /** If true, the child has stopped as part of the system's shutdown, and stays stopped. */
     readonly final?: boolean;
   }

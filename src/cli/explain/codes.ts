@@ -92,7 +92,7 @@ export const CODES: Readonly<Record<string, string>> = {
   stray_error: "A simulated actor caused an uncaught exception or an unhandled promise rejection. cause is the original error. Await the promise, or catch the error in the actor.",
   system_closed: "The actor system has shut down, or an actor used its context after it exited. Await pending work before calling shutdown(), and stop background loops when ctx.signal aborts.",
   task_failed: "A task in a pool threw an error. The thread keeps running, and the caller's promise rejects with the task's own error. The cause property holds the task's error. Handle the error where you submit the task.",
-  tells_dropped: "A shutdown has stopped all actors, but had to drop queued tells. Pass a larger timeout to shutdown(), or first await an ask to each actor that has a long queue.",
+  tells_dropped: "A shutdown has stopped all actors, but had to drop queued tells. First await an ask to each receiver, or pass a larger timeout to shutdown(). Keys also need a larger shutdown option of keyed(). List an actor after the actors that it calls.",
   time_stands: "Virtual time cannot advance, because a test awaits something outside the simulation or a ctx.real callback is blocked. In a test, wait with world.advance, world.event or world.until.",
   timeout: "A call did not finish within its timeout (default: 5000 ms for an actor, no limit for a pool). Set a longer limit with ref.with({ timeout }), or reduce the load if the message names a backlog. The method may still be running. A retry is safe only if the error's delivered property is \"no\".",
   too_large: "A message exceeds the size limit for calls between machines. Split the data across several calls.",

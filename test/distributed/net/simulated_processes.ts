@@ -11,15 +11,20 @@ import { MemoryNetwork } from "../../../src/distributed/net/transport/memory_tra
 import type { ActorSystem } from "../../../src/actors/runtime/mod.ts";
 import { SimulatedWorld } from "../../../src/actors/simulation/system.ts";
 
-const share = { prefix: "chat.", methods: ["say"] };
-
 /** Processes that share one virtual time. The machine `name` has the address `name:1`. */
 export class Processes implements Disposable {
   readonly network = new MemoryNetwork();
   /** Every address that any machine has dialed. */
   readonly dialed: string[] = [];
   readonly #time = new SimulatedWorld({ seed: 1 });
-  #starts = 0;
+  readonly #share;
+  #starts;
+
+  /** @param seed the seed of the first machine, minus one */
+  constructor(methods: readonly string[] = ["say"], seed: number = 0) {
+    this.#share = { prefix: "chat.", methods };
+    this.#starts = seed;
+  }
 
   get now(): number {
     return this.#time.controls.now;
@@ -33,11 +38,12 @@ export class Processes implements Disposable {
   async start(
     machine: string,
     join: readonly string[] = [],
-    prepare?: (system: ActorSystem) => Promise<unknown>,
+    prepare?: (system: ActorSystem, world: SimulatedWorld) => Promise<unknown>,
   ) {
+    const share = this.#share;
     const world = new SimulatedWorld({ seed: ++this.#starts }, false, this.#time);
     const system = await world.createSystem({});
-    await prepare?.(system);
+    await prepare?.(system, world);
     const typed = gatewayWith({
       offer: exportPolicyOf(share),
       prove: proverOf,

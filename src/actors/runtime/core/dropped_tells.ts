@@ -28,17 +28,17 @@ export class DroppedTells {
     if (phase === "open") return void this.#open.add(of);
     this.#open.delete(of);
     if (phase === "forwarded") this.#others += dropped;
-    else this.#add(of, dropped);
+    else this.add(of, dropped);
   }
 
-  #add(receiver: ActorId, count: number): void {
+  add(receiver: ActorId, count: number): void {
     if (count > 0) this.#dropped.set(receiver, (this.#dropped.get(receiver) ?? 0) + count);
   }
 
   /** Reports the actors' tells in one event, and returns the number of all dropped tells. */
   report(base: NodeBase): number {
     // The unknown number of tells that were lost with a thread counts as one for each actor.
-    for (const actor of this.#open) this.#add(actor, 1);
+    for (const actor of this.#open) this.add(actor, 1);
     const actors = [...this.#dropped.keys()];
     const count = [...this.#dropped.values()].reduce((sum, tells) => sum + tells, 0);
     if (count > 0) base.event("tell.undelivered", undefined, { actors, count });

@@ -58,6 +58,12 @@ const POSTED_ENTRY_LENGTH = 2;
 const NAMED_TELL = 9;
 /** Marks a batch entry that sets `name` and `from` for the tells by name that follow it. */
 const ROUTE = 10;
+/** Marks a batch entry that sets the `index` of the next tell, from which the later ones count. */
+const INDEX = 11;
+/** Marks a batch entry with an object that holds the rare fields of the next tell. */
+const RARE_FIELDS = 12;
+/** Like `ASK`, for an ask by name. */
+const NAMED_ASK = 13;
 
 /** When the receiver may deliver a delayed batch. */
 export interface Arrival {
@@ -110,6 +116,7 @@ export class Packer {
   #packed: PackedBatch = [];
   #target: Target | undefined;
   #route: Route = {};
+  #nextIndex: number | undefined;
 
   get empty(): boolean {
     return this.#packed.length === 0;
@@ -120,13 +127,14 @@ export class Packer {
       case "ask":
         this.#aim(envelope, envelope.chain, envelope.from);
         this.#packed.push(
-          envelope.indirect ? INDIRECT_ASK : ASK,
+          envelope.indirect ? INDIRECT_ASK : envelope.isByName ? NAMED_ASK : ASK,
           envelope.id,
           envelope.left === Infinity ? null : envelope.left,
         );
         return this.#writeArguments(envelope);
       case "tell":
         this.#aim(envelope, this.#target?.chain, this.#target?.from);
+        this.#writeTracking(envelope);
         if (envelope.name !== undefined) this.#beginNamedTell(envelope);
         else this.#packed.push(envelope.indirect ? INDIRECT_TELL : TELL);
         return this.#writeArguments(envelope);
@@ -149,7 +157,15 @@ export class Packer {
     this.#packed = [];
     this.#target = undefined;
     this.#route = {};
+    this.#nextIndex = undefined;
     return packed;
+  }
+
+  #writeTracking({ index, ledger, movesBuffers, isInherited, hasWaited }: TellEnvelope): void {
+    if (index !== this.#nextIndex) this.#packed.push(INDEX, index ?? null);
+    this.#nextIndex = following(index);
+    if ((ledger ?? movesBuffers ?? isInherited ?? hasWaited) === undefined) return;
+    this.#packed.push(RARE_FIELDS, { ledger, movesBuffers, isInherited, hasWaited });
   }
 
   #beginNamedTell({ name, from, sequence }: TellEnvelope): void {
@@ -185,6 +201,10 @@ export class Packer {
   }
 }
 
+function following(index: number | undefined): number | undefined {
+  return index === undefined ? undefined : index + 1 | 0;
+}
+
 /** @throws TypeError if `packed` is not a valid batch */
 export function unpack(packed: PackedBatch): Envelope[] {
   return new Unpacker(packed).envelopes();
@@ -195,6 +215,8 @@ class Unpacker {
   #at: number;
   #route: Route = {};
   #target: Target | undefined;
+  #nextIndex: number | undefined;
+  #rareFields: unknown;
 
   constructor(packed: PackedBatch) {
     this.#packed = packed;
@@ -207,6 +229,8 @@ class Unpacker {
       const kind = this.#next();
       if (kind === TARGET) this.#aim();
       else if (kind === ROUTE) this.#readRoute();
+      else if (kind === INDEX) this.#nextIndex = this.#next() as number | null ?? undefined;
+      else if (kind === RARE_FIELDS) this.#rareFields = this.#next();
       else envelopes.push(this.#envelope(kind));
     }
     return envelopes;
@@ -237,6 +261,8 @@ class Unpacker {
     switch (kind) {
       case ASK:
         return this.#ask();
+      case NAMED_ASK:
+        return this.#namedAsk();
       case TELL:
         return this.#tell();
       case NAMED_TELL:
@@ -266,11 +292,22 @@ class Unpacker {
       : { kind: "ask", to, id, method, args, coded, cost, left, meta, chain, from };
   }
 
+  #namedAsk(): AskEnvelope {
+    const ask = this.#ask();
+    ask.isByName = true;
+    return ask;
+  }
+
   #tell(): TellEnvelope {
     const { to, method, meta } = this.#currentTarget();
     const weight = this.#next() as number;
     const [coded, cost] = [(weight & 1) === 1, weight >>> 1];
-    return { kind: "tell", to, method, args: this.#list(), coded, cost, meta };
+    const tell: TellEnvelope = { kind: "tell", to, method, args: this.#list(), coded, cost, meta };
+    if (this.#nextIndex !== undefined) tell.index = this.#nextIndex;
+    this.#nextIndex = following(this.#nextIndex);
+    if (this.#rareFields !== undefined) Object.assign(tell, this.#rareFields);
+    this.#rareFields = undefined;
+    return tell;
   }
 
   #namedTell(): TellEnvelope {

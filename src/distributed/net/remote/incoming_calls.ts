@@ -1,6 +1,6 @@
 // Validates and executes the calls that arrive from another machine.
 
-import type { ActorContext, ActorRef, AnyRef, Protocol } from "../../../actors/mod.ts";
+import type { ActorContext, ActorRef, AnyRef, NameRef, Protocol } from "../../../actors/mod.ts";
 import {
   MailboxFullError,
   NOPROC,
@@ -42,7 +42,10 @@ const buffers = {
   },
 };
 
-export type Callable = Pick<ExportedActors, "get" | "nameOf" | "routes">;
+export type Callable = Pick<
+  ExportedActors,
+  "get" | "nameOf" | "isCallableByName" | "via" | "tellByName" | "drop" | "routes"
+>;
 
 /** The local proxy of a remote actor that calls an actor on this machine. */
 export interface CallerProxy {
@@ -147,7 +150,11 @@ export class IncomingCalls {
    * @throws NoSuchMethodError if the method is not shared
    */
   #begin(call: Call): void {
-    const rule = methodOf(this.#policy, call.method, this.#exported.nameOf(call.to));
+    const { name } = call;
+    if (name !== undefined && !this.#exported.isCallableByName(name)) {
+      throw new FarError("bad_call", `The name ${name} is not shared`);
+    }
+    const rule = methodOf(this.#policy, call.method, name ?? this.#exported.nameOf(call.to));
     const args = rule.args.safeParse(call.args);
     if (!args.success) {
       const [issue] = args.error.issues;
@@ -164,13 +171,7 @@ export class IncomingCalls {
     if (rule.tell !== "either" && (call.k === "tell") !== (rule.tell === true)) {
       throw new FarError("bad_call", `${call.method} cannot be called with ${call.k}`);
     }
-    if (call.k === "tell") {
-      const target = this.#exported.get(call.to)?.as<Protocol>();
-      const meta = this.#metaOf(call, rule);
-      const ref = meta === undefined ? target : target?.with({ meta });
-      (ref?.tell[call.method] as ((...args: unknown[]) => void) | undefined)?.(...args.data);
-      return;
-    }
+    if (call.k === "tell") return this.#tell(call, rule, args.data);
     if (this.#serving.size >= MAX_PENDING_ASKS) {
       throw new FarError(
         "too_many",
@@ -196,6 +197,18 @@ export class IncomingCalls {
     });
   }
 
+  #tell(call: Call, rule: RemoteMethod, args: unknown[]): void {
+    if (call.name !== undefined) return this.#exported.tellByName(call.name, call, args);
+    const target = this.#exported.get(call.to)?.as<Protocol>();
+    // The peers of a cluster repeat their lost messages.
+    if (target === undefined) {
+      return this.#policy.transparent ? this.#exported.drop(call) : undefined;
+    }
+    const meta = this.#metaOf(call, rule);
+    const { tell } = meta === undefined ? target : target.with({ meta });
+    (tell[call.method] as ((...args: unknown[]) => void) | undefined)?.(...args);
+  }
+
   /**
    * Returns the call's metadata. File-sharing peers pass only the method's `metaKey`, because
    * their other metadata holds actor IDs that are meaningless on another machine.
@@ -217,7 +230,7 @@ export class IncomingCalls {
     signal: AbortSignal,
   ): Promise<void> {
     const { callerIndex: caller, lent, filled } = rule;
-    const { n, to, from, method, timeout = Infinity } = call;
+    const { n, to, name, from, method, timeout = Infinity } = call;
     const meta = this.#metaOf(call, rule);
     const reply = (message: Message, body?: Uint8Array): void =>
       this.#exported.routes.send(this.#exported.nameOf(to), from, this.#session, message, body);
@@ -228,9 +241,7 @@ export class IncomingCalls {
       // lookup for all other actors: they rely on message order, and a later message could overtake
       // this call during the `await`.
       const by = this.#policy.peers === undefined ? undefined : await this.#findCaller(from);
-      const target = by === undefined
-        ? this.#exported.get(to)?.as<Protocol>()
-        : await this.#target(to, by);
+      const target = by === undefined ? this.#findTarget(to, name) : await this.#target(to, by);
       if (signal.aborted) return;
       // The target has exited, and the caller's machine has not been notified yet.
       if (target === undefined) throw new NoProcError(to, method, NOPROC, "no");
@@ -269,6 +280,14 @@ export class IncomingCalls {
       discardResult(value);
       fail(notSendableError(`The result of ${method}`, toError(why), "yes"));
     }
+  }
+
+  /** An ask by name waits for a restart here, so that it keeps its place among the tells. */
+  #findTarget(
+    id: string,
+    name: string | undefined,
+  ): ActorRef<Protocol> | NameRef<Protocol> | undefined {
+    return name === undefined ? this.#exported.get(id)?.as<Protocol>() : this.#exported.via(name);
   }
 
   /**

@@ -1,0 +1,109 @@
+// Random calls to a supervised actor that crashes, and the rules that their outcome must obey.
+
+import assert from "node:assert/strict";
+import { child, keyedRandom, supervisor } from "../../../src/actor.ts";
+import { createLog, METHODS, readLog, sendAll } from "./actors.ts";
+
+export const NAME = "chat.server";
+const PLACEMENTS = ["local", "thread", { pool: "shared" }];
+
+export class Trial {
+  readonly log = createLog();
+  readonly messages = [];
+  readonly deadLetters = [];
+  readonly #random;
+
+  constructor(seed) {
+    this.#random = keyedRandom(`delivery ${seed}`);
+  }
+
+  pick(list) {
+    return list[this.#random.below(list.length)];
+  }
+
+  chance(probability) {
+    return this.#random.next() < probability;
+  }
+
+  superviseReceiver(start, placements = PLACEMENTS) {
+    const args = { log: this.log, initMs: this.pick([0, 2]), cleanupMs: this.pick([0, 0, 3]) };
+    const options = {
+      placement: this.pick(placements),
+      ...this.pick([{}, { backoff: { min: 5, max: 10 } }]),
+    };
+    return supervisor({ intensity: 1_000 }, [
+      child({ id: NAME, name: NAME, start, args, ...options }),
+    ]);
+  }
+
+  superviseSender(start, placements = PLACEMENTS) {
+    return child({ id: "sender", name: "sender", start, placement: this.pick(placements) });
+  }
+
+  watch(system) {
+    system.on("deadletter", ({ data }) => void this.deadLetters.push(data));
+  }
+
+  /** Sends all messages in bursts, from the test and from "sender". Awaits `between` after each. */
+  async send({ registry }, between) {
+    const [ends, asks, refs] = [[0.03, 0.1, 0.3], [0, 0.3], [0, 0.3]].map((list) =>
+      this.pick(list)
+    );
+    let ref = await registry.waitFor(NAME);
+    while (this.messages.length < METHODS.length) {
+      const from = this.pick(["test", "sender"]);
+      const first = this.messages.length;
+      const length = Math.min(this.pick([1, 2, 4, 8]), METHODS.length - first);
+      const burst = Array.from({ length }, (_, i) => {
+        const kind = this.chance(asks) ? "ask" : "tell";
+        const via = this.chance(refs) ? "ref" : "name";
+        const end = this.chance(ends) ? this.pick(["throw", "throw", "stop"]) : undefined;
+        const hasBuffer = kind === "tell" && this.chance(0.15);
+        return { number: first + i, from, kind, via, end, hasBuffer, ms: this.pick([0, 0, 1, 5]) };
+      });
+      this.messages.push(...burst);
+      if (from === "test") sendAll(registry, ref, NAME, burst);
+      else await registry.via("sender").with({ timeout: 60_000 }).ask.send(ref, NAME, burst);
+      await between();
+      if (this.chance(0.3)) ref = await registry.whereis(NAME) ?? ref;
+    }
+  }
+
+  /**
+   * @param mayLose whether a kill or a shutdown may have cost a tell by name
+   * @param uncounted the number of tells that were reported without their methods
+   */
+  check({ mayLose = false, uncounted = 0 } = {}) {
+    const handled = readLog(this.log);
+    assert.ok(!handled.includes(-1), "a buffer was damaged");
+    assert.equal(new Set(handled).size, handled.length, "a message ran twice");
+    const latest = new Map();
+    for (const number of handled) {
+      const { from, via } = this.messages[number];
+      const stream = `${from} by ${via}`;
+      assert.ok(!(latest.get(stream) > number), `${latest.get(stream)} overtook ${number}`);
+      latest.set(stream, number);
+    }
+    const vanished = [];
+    for (const { number, kind, via, hasBuffer } of this.messages) {
+      if (kind === "ask") continue;
+      const letters = this.deadLetters.filter(({ method }) => method === METHODS[number]);
+      const certain = letters.filter(({ why }) => why !== "lost");
+      const runs = Number(handled.includes(number));
+      assert.ok(runs + certain.length <= 1, `${number} was counted twice`);
+      if (runs + letters.length === 0) vanished.push(number);
+      // A buffer on its way to a thread that exits cannot come back.
+      const isExcused = mayLose || via === "ref" || hasBuffer && letters[0]?.why === "lost";
+      assert.ok(runs === 1 || isExcused, `${number} did not reach the successor`);
+    }
+    assert.ok(vanished.length <= uncounted, `${vanished} vanished`);
+  }
+}
+
+export async function forSeeds(count, run) {
+  for (let seed = 1; seed <= count; seed++) {
+    await run(new Trial(seed), seed).catch((cause) => {
+      throw new Error(`Seed ${seed} failed: ${cause.message}`, { cause });
+    });
+  }
+}
