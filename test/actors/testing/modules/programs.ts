@@ -58,7 +58,7 @@ export const PROGRAMS: Record<string, Record<string, string>> = {
     "main.js": 'import a from "./a"; export default () => a;',
   },
   "the variables of CommonJS in an ES module": {
-    "main.js": "export default () => [typeof exports, typeof __dirname];",
+    "main.js": "export default () => [typeof require, typeof exports, typeof __dirname];",
   },
   "the default export of compiled CommonJS": {
     "a.cjs": 'exports.__esModule = true; exports.default = "inner"; exports.named = 2;',

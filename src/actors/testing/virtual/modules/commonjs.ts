@@ -56,7 +56,7 @@ export class CommonJsModules {
       if (file.kind === "json") module.exports = parseJson(file.source, path);
       else {
         const { exports } = module;
-        const require = module.require = this.#createRequire(path, module);
+        const require = module.require = this.createRequire(path, module);
         const load = this.#esModules.createImport(file.text);
         module.paths = [...getLookups(path).paths];
         file.run.call(exports, exports, require, module, path, dirname(path), load);
@@ -69,7 +69,7 @@ export class CommonJsModules {
     return module.exports;
   }
 
-  #createRequire(from: string | URL, parent?: NodeJS.Module): NodeJS.Require {
+  createRequire(from: string | URL, parent?: NodeJS.Module): NodeJS.Require {
     const { native, found } = getLookups(from);
     const require = (specifier: string): unknown => {
       // A loader's own use of files and randomness is no part of the simulation.
@@ -91,7 +91,7 @@ export class CommonJsModules {
     // A module that starts its program only `if (isMainThread)` must not start it in each copy.
     if (name === "node:worker_threads") return { ...exports, isMainThread: false };
     if (name !== "node:module") return exports;
-    const createRequire = (from: string | URL): NodeJS.Require => this.#createRequire(from);
+    const createRequire = (from: string | URL): NodeJS.Require => this.createRequire(from);
     const adapted: object = new Proxy(exports, {
       get(target, key) {
         if (key === "createRequire") return createRequire;

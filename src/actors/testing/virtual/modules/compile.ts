@@ -29,6 +29,8 @@ export interface Surroundings {
   readonly meta: object;
   /** Replaces `import()`. */
   readonly load: Fn;
+  /** Replaces the global `require()` of Deno's worker threads. */
+  readonly require: Fn;
   /** The values of the imports that no longer change, in the order of the imports. */
   readonly values: readonly unknown[];
   /** Functions that read the other imports, in the order of the imports. */
@@ -86,8 +88,10 @@ export function compileModule(
   const exporting = `$$export({ ${getters} });`;
   const setters = live.map((local) => `($$) => ${local} = $$`);
   const scope = live.length === 0 ? "" : `let ${live}; with ($$scope([${setters}]))`;
+  const hasRequire = RUNTIME === "deno" && !live.includes("require");
+  const outerParameters = hasRequire ? "$$scope, require" : "$$scope";
   const wrap = (keywords: string, statements: string): string =>
-    `($$scope) => { ${scope} return ${keywords} (${META}, ${LOAD}, $$export, $$values, $$text) { ` +
+    `(${outerParameters}) => { ${scope} return ${keywords} (${META}, ${LOAD}, $$export, $$values, $$text) { ` +
     `"use strict"; const [${constants}] = $$values; ${statements} } }`;
   // An async generator would lose its thread's asynchronous context on some runtimes.
   const keywords = formatFunctionKeywords(syntax.isAsync, isHoisted && !syntax.isAsync);
@@ -112,8 +116,8 @@ export function compileModule(
     open = vm.runInThisContext(code, { filename: url, lineOffset, ...IMPORT_OPTIONS });
   }
 
-  return ({ meta, load, values, readers, setGetters }) => {
-    const run = open((setters: Fn[]) => createLiveScope(live, readers, setters)) as Fn;
+  return ({ meta, load, require, values, readers, setGetters }) => {
+    const run = open((setters: Fn[]) => createLiveScope(live, readers, setters), require) as Fn;
     const call = (onGetters: Fn): unknown => run(meta, load, onGetters, values, text);
     if (!isHoisted) return () => call(setGetters);
     return (syntax.isAsync ? hoistAsyncFunction : hoistGenerator)(call, setGetters);

@@ -168,6 +168,7 @@ export class ModuleTable implements ThreadModules {
     copy.run = create({
       meta: createMeta(file.text),
       load: this.#createImport(file.text),
+      require: (specifier) => this.#commonJs.createRequire(file.text.url)(specifier),
       values,
       readers,
       setGetters: (getters) => void (copy.getters = getters),
