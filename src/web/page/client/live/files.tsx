@@ -42,6 +42,9 @@ export function Files(
   if (history === undefined) return null;
 
   const peers = listRunning(history, source.own);
+  // The cluster can lose its tracker before the page has received that event.
+  const hasTracker = leadersAt(history, history.known).length > 0 &&
+    !problem?.includes("no tracker");
   const to = peers.includes(chosen) ? chosen : "";
   const receivers = to === "" ? rankReceivers(history, peers) : [to];
   const get: StartDownload = async ({ fileId, name, size }, peer, speed) => {
@@ -75,7 +78,7 @@ export function Files(
           </select>
         </label>
       </p>
-      {leadersAt(history, history.known).length > 0
+      {hasTracker
         ? <Problem text={problem} />
         : <p class="dim">Without a tracker, this list may be outdated, and searches fail.</p>}
       <table class="files">
