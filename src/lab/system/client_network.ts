@@ -17,11 +17,13 @@ import type { HostedFaults } from "../../actors/runtime/core/faults/system_fault
 import type { FaultTarget, LinkFault } from "../../actors/runtime/mod.ts";
 import { constant } from "../../actors/simulation/network/latency.ts";
 import { SimulatedLink } from "../../actors/simulation/network/link.ts";
+import type { FiredFault } from "../results/run_result.ts";
 import type { EndFault } from "../run/faults/inject.ts";
 import type { ResolvedFault } from "../run/faults/resolve_fault.ts";
 import {
   ALL_CLIENTS,
   type Direction,
+  isClientName,
   isServer,
   listFaultDirections,
   listServers,
@@ -67,19 +69,17 @@ export class ClientNetwork implements Disposable {
   readonly #current = new AsyncLocalStorage<string | undefined>();
   readonly #links = new Map<string, ClientLink>();
   readonly #active = new Set<ActiveFault>();
-  #hasClients = false;
 
   constructor(faults: HostedFaults, clock: RunClock, seed: string, trace: ClientTrace) {
     this.#faults = faults;
     this.#clock = clock;
     this.#seed = seed;
     this.#trace = trace;
+    this.#intercept(faults.outside);
   }
 
   /** Runs `work` as `client`. Every call that it makes through a ref crosses that client's links. */
   runAs<T>(client: string, work: () => T): T {
-    if (!this.#hasClients) this.#intercept(this.#faults.outside);
-    this.#hasClients = true;
     return this.#current.run(client, work);
   }
 
@@ -113,6 +113,20 @@ export class ClientNetwork implements Disposable {
       return hasEnded;
     };
     return Object.assign(end, { isSuperseded });
+  }
+
+  /** Describes each fault that names a client whose calls never used a link. */
+  describeIdleFaults(fired: readonly FiredFault[]): string[] {
+    const known = new Set(this.#faults.actors().map(({ name }) => name));
+    for (const { client } of this.#links.values()) known.add(client).add(ALL_CLIENTS);
+    const sentences = fired.flatMap(({ planned, verb, peers, with: { to, cuts } }) =>
+      [peers, to, cuts].flat(3).map(String).filter((name) => isClientName(name) && !known.has(name))
+        .map((name) =>
+          `${planned} (${verb}) names "${name}", but no such client of run.workload() called an ` +
+          'actor with placement: "thread"'
+        )
+    );
+    return [...new Set(sentences)];
   }
 
   #updateLinks(): void {

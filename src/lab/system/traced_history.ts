@@ -3,6 +3,7 @@
 import { toError } from "../../actors/mod.ts";
 import { escapeTraceText, formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
 import { History, type Operation } from "../../actors/testing/history.ts";
+import type { OperationCalls } from "./operation_calls.ts";
 
 /** The data of a `lab.operation` trace line. */
 export type OperationData = {
@@ -34,11 +35,13 @@ export class TracedHistory extends History {
   readonly #now: () => number;
   readonly #writeTraceLine: (data: OperationData) => number;
   readonly #traced: TracedOperation[] = [];
+  readonly #calls: OperationCalls;
   #closed = false;
 
   /** @param note writes a trace line and returns its sequence number */
-  constructor(now: () => number, note: (data: OperationData) => number) {
+  constructor(now: () => number, note: (data: OperationData) => number, calls: OperationCalls) {
     super(now);
+    this.#calls = calls;
     this.#now = now;
     this.#writeTraceLine = note;
   }
@@ -53,6 +56,7 @@ export class TracedHistory extends History {
     name: string,
     args: readonly unknown[],
     work: () => Promise<T>,
+    { mayRetry = false }: { readonly mayRetry?: boolean } = {},
   ): Promise<T> {
     const call = `${escapeTraceText(name)}(${formatTraceValue(args).slice(1, -1)})`;
     const operation: TracedOperation = {
@@ -63,8 +67,12 @@ export class TracedHistory extends History {
       outcome: "pending",
     };
     if (!this.#closed) this.#traced.push(operation);
+    const tally = { client, count: 0, possibleEffects: 0 };
+    const watched = (): Promise<T> => this.#calls.watch(tally, work);
+    // A client without calls may have passed its request to other code, such as a shared queue.
+    const hadNoEffect = (): boolean => tally.count > 0 ? tally.possibleEffects === 0 : !mayRetry;
     try {
-      const reply = await super.record(client, name, args, work);
+      const reply = await this.recordUnless(client, name, args, watched, hadNoEffect);
       this.#settle(operation, "ok", reply === undefined ? "" : formatTraceValue(reply));
       return reply;
     } catch (thrown) {

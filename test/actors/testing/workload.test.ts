@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { ActorContext, ActorRef } from "../../../src/actor.ts";
-import { actor, refuse } from "../../../src/actor.ts";
+import { actor, Refusal, refuse } from "../../../src/actor.ts";
 import type { TestWorld } from "../../../src/testing.ts";
 import {
   assertLinearizable,
@@ -117,4 +117,16 @@ describe("workload()", () => {
       });
     }
   });
+});
+
+it("History keeps the refused operation of a client that may have retried", async () => {
+  const history = new History();
+  const add = () => Promise.reject(new Refusal("not the primary"));
+  await assert.rejects(history.client("Ada", { name: undefined, ask: { add } }).add());
+  await assert.rejects(history.record("Bob", "add", [], add, { mayRetry: true }));
+  await assert.rejects(history.record("Cy", "add", [], add));
+  assert.deepEqual(
+    history.operations.map(({ client, end }) => [client, end]),
+    [["Ada", Infinity], ["Bob", Infinity]],
+  );
 });

@@ -82,3 +82,20 @@ test("an async invariant fails, because its promise would always count as true",
   monitor.observe(state("a", 1, {}), 1);
   assert.match(monitor.evaluate(0)[0]!.message, /Make it synchronous/);
 });
+
+test("an invariant that changes a state misleads no other invariant", () => {
+  const monitor = new InvariantMonitor(
+    {
+      sorts: ({ a }) => void a.terms.sort(),
+      clears: ({ a }) => void a.votes.clear(),
+      isEmitted: ({ a }) => assert.deepEqual(a, { terms: [3, 1], votes: new Set(["a"]) }),
+    },
+    [],
+    true,
+  );
+  const data = { terms: [3, 1], votes: new Set(["a"]) };
+  for (const name of ["a", "b"]) {
+    monitor.observe({ kind: "state", name, node: "t1", at: 0, data } as unknown as SystemEvent, 0);
+  }
+  assert.deepEqual(monitor.evaluate(0).map(({ verdict }) => verdict), ["pass", "pass", "pass"]);
+});

@@ -20,6 +20,7 @@ test("a scenario crashes a named actor and runs all checks of the module by defa
   assert.deepEqual(verdictsOf(result), {
     "no-errors": "pass",
     linearizable: "pass",
+    progress: "pass",
     converged: "pass",
     supervision: "pass",
     work: "pass",

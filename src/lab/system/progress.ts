@@ -1,0 +1,189 @@
+// The built-in check `progress`: decides how long the clients of a workload go on after the faults,
+// and whether the system still serves them.
+
+import { Refusal, toError } from "../../actors/mod.ts";
+import type { ClientPace } from "../../actors/testing/history.ts";
+import { printable } from "../../actors/util/text.ts";
+import type { CheckResult } from "../results/run_result.ts";
+import { PROGRESS } from "../scenario/check_system.ts";
+
+/** The facts about a run on which the check depends. Times are milliseconds since its start. */
+export interface ProgressFacts {
+  now(): number;
+  /** The time at which the last fault ended, or `Infinity` while a fault is active. */
+  calmSince(): number;
+  /** The actors that `stay` keeps down. */
+  listDead(): readonly string[];
+  /** Returns whether any client or actor may have depended on the actor `name`. */
+  hasTakenPart(name: string): boolean;
+  /** Returns whether `client` still waits for the timeout of an ask that it sent before `time`. */
+  awaitsTimeout(client: string, time: number): boolean;
+}
+
+/** What the scenario requires of the system after its `until`. */
+export interface ProgressGoal {
+  /** The milliseconds for which the clients may go on after the faults were undone. */
+  readonly limit: number;
+  /** Whether each client needs a new success. Otherwise, it needs an answer to its last operation. */
+  readonly needsSuccess: boolean;
+}
+
+interface Client {
+  readonly name: string;
+  /** The name of the actor that the client calls, if the client is a ref. */
+  readonly server: string | undefined;
+  /** Whether an operation is pending, or the latest one has ended without an answer. */
+  isWaiting: boolean;
+  /** Whether the client has run all of its `each` operations. */
+  isFinished: boolean;
+  answer?: { readonly at: number; readonly refusal?: string };
+  succeededAt: number;
+}
+
+/** Follows the answers of each client, and keeps a client running until it has what it needs. */
+export class ProgressMonitor {
+  /** Whether a run in which all answers after the faults are refusals is inconclusive. */
+  expectsSuccesses = false;
+  readonly #facts: ProgressFacts;
+  readonly #clients: Client[] = [];
+  /** Undefined if the clients stop at `until`. */
+  #goal: ProgressGoal | undefined;
+  #until = Infinity;
+  #deadline = Infinity;
+
+  constructor(facts: ProgressFacts) {
+    this.#facts = facts;
+  }
+
+  /** Adds a client of a workload. `server` is the name of its ref. */
+  follow(name: string, server: string | undefined): ClientPace {
+    const client: Client = { name, server, isWaiting: false, isFinished: false, succeededAt: -1 };
+    this.#clients.push(client);
+    const { now } = this.#facts;
+    return {
+      observe(operation) {
+        client.isWaiting = true;
+        return operation.then(() => {
+          client.succeededAt = now();
+          Object.assign(client, { isWaiting: false, answer: { at: now() } });
+        }, (error) => {
+          if (error instanceof Refusal) {
+            const refusal = toError(error).message;
+            Object.assign(client, { isWaiting: false, answer: { at: now(), refusal } });
+          }
+          throw error;
+        });
+      },
+      goesOn: () => this.#goesOn(client),
+      finish: () => void (client.isFinished = true),
+    };
+  }
+
+  /** Called at `until`, before the clients learn of it. */
+  endFaultPhase(goal: ProgressGoal | undefined): void {
+    this.#goal = goal;
+    this.#until = this.#facts.now();
+  }
+
+  /** Starts the time limit, once the faults are undone. */
+  startLimit(): void {
+    this.#deadline = this.#facts.now() + (this.#goal?.limit ?? 0);
+  }
+
+  #goesOn(client: Client): boolean {
+    if (this.#goal === undefined || this.#facts.now() >= this.#deadline) return false;
+    if (this.#findExcuse(client) !== undefined) return false;
+    return !this.#isServed(client) || this.#isOnlyRefused();
+  }
+
+  #isServed({ isWaiting, answer, succeededAt }: Client): boolean {
+    if (this.#goal?.needsSuccess) return succeededAt > this.#until && succeededAt <= this.#deadline;
+    return !isWaiting || (answer !== undefined && answer.at > this.#until);
+  }
+
+  /**
+   * Returns an actor that stays down, and may be the reason why `client` is not served. A scenario
+   * that demands successes says that its system tolerates the loss of any other actor.
+   */
+  #findExcuse({ server }: Client): string | undefined {
+    const { listDead, hasTakenPart } = this.#facts;
+    return listDead().find((name) =>
+      name === server || (!this.#goal?.needsSuccess && hasTakenPart(name))
+    );
+  }
+
+  #isOnlyRefused(): boolean {
+    if (!this.expectsSuccesses) return false;
+    const calm = Math.min(this.#facts.calmSince(), this.#until);
+    return this.#clients.every(({ succeededAt }) => succeededAt < calm) &&
+      this.#clients.some(({ answer, isFinished }) => !isFinished && answer?.refusal !== undefined);
+  }
+
+  /** Returns whether some client has succeeded since `time`, or with its latest operation. */
+  hasSucceededSince(time: number): boolean {
+    return this.#clients.some(({ succeededAt, answer, isFinished }) =>
+      succeededAt >= time || (succeededAt === answer?.at && !isFinished)
+    );
+  }
+
+  /** @param isListed whether the scenario names the check, which then needs a workload */
+  evaluate(isListed: boolean): CheckResult | undefined {
+    const goal = this.#goal;
+    if (goal === undefined) return undefined;
+    const check = PROGRESS;
+    if (this.#clients.length === 0) {
+      const message = "no client of run.workload() ran";
+      return isListed ? { check, verdict: "inconclusive", message } : undefined;
+    }
+    const unserved = this.#clients.filter((one) => !one.isFinished && !this.#isServed(one));
+    const stuck = unserved.filter((client) => this.#findExcuse(client) === undefined);
+    const failure = this.#judgeStuck(stuck, goal);
+    if (failure !== undefined) return { check, ...failure, message: printable(failure.message) };
+    if (this.#isOnlyRefused()) {
+      const refused = this.#clients.find(({ answer }) => answer?.refusal !== undefined)!;
+      const message = "the clients were only refused after the faults, unlike in a run without " +
+        `faults. ${refused.name}: ${describeAnswer(refused)}`;
+      return { check, verdict: "inconclusive", message: printable(message) };
+    }
+    const [excused] = unserved;
+    if (excused !== undefined) {
+      const caveat = `${excused.name} got no ${nameNeed(goal)}, but ` +
+        `${this.#findExcuse(excused)} stays down`;
+      return { check, verdict: "pass", message: "not required", caveat: printable(caveat) };
+    }
+    const message = this.#clients.every(({ isFinished }) => isFinished)
+      ? "each client ran all of its operations"
+      : goal.needsSuccess
+      ? `each client had a success within ${goal.limit} ms after all faults were undone`
+      : "no client was left without an answer";
+    return { check, verdict: "pass", message };
+  }
+
+  /** A client that still waits for a message which a fault has lost shows nothing of the system. */
+  #judgeStuck(
+    stuck: readonly Client[],
+    goal: ProgressGoal,
+  ): Pick<CheckResult, "verdict" | "message"> | undefined {
+    if (stuck.length === 0) return undefined;
+    const { awaitsTimeout, calmSince } = this.#facts;
+    const client = stuck.find(({ name }) => goal.needsSuccess || !awaitsTimeout(name, calmSince()));
+    if (client === undefined) {
+      const message = `${stuck[0]!.name} still waits for a call from the time of the faults. ` +
+        'Shorten its timeout, or raise "quiet".';
+      return { verdict: "inconclusive", message };
+    }
+    const message = `${client.name} got no ${nameNeed(goal)} within ${goal.limit} ms after all ` +
+      `faults were undone; ${describeAnswer(client)}`;
+    return { verdict: "fail", message };
+  }
+}
+
+function nameNeed({ needsSuccess }: ProgressGoal): string {
+  return needsSuccess ? "success" : "answer";
+}
+
+function describeAnswer({ answer }: Client): string {
+  if (answer === undefined) return "it never got an answer";
+  const what = answer.refusal === undefined ? "a success" : `the refusal "${answer.refusal}"`;
+  return `its last answer was ${what} at ${Math.round(answer.at)} ms`;
+}

@@ -1,0 +1,97 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fuzzSchedule, type RunResult, runSchedule } from "../../../src/lab.ts";
+import { parse, runSystem, verdictsOf } from "./support.ts";
+
+const run = (text: string) => runSystem("./fragile.ts", `until: 300ms\nquiet: 400ms\n${text}`);
+const progressOf = ({ checks }: RunResult) => checks.find(({ check }) => check === "progress");
+
+const CUT = "{ at: 100ms, do: partition, who: backup, for: 60ms }";
+const HANGS = `params: { flaw: hangs }\nfaults: [${CUT}]\n`;
+const REFUSES = `params: { flaw: refuses }\nfaults: [${CUT}]\n`;
+const keepDown = (name: string, at = "200ms") =>
+  `{ at: ${at}, do: crash, who: ${name}, stay: true }`;
+
+test("progress fails for a deadlock, and names the client and its last answer", async () => {
+  const result = await run(`${HANGS}expect: { always: [answered] }`);
+  assert.deepEqual(result.checks.filter(({ verdict }) => verdict !== "pass"), [progressOf(result)]);
+  assert.equal(result.verdict, "fail");
+  assert.match(
+    progressOf(result)!.message,
+    /^client 1 got no answer within 400 ms .*; its last answer was a success at (\d\d|10\d) ms$/,
+  );
+});
+
+test("progress passes if the answers return only after until", async () => {
+  const result = await run("faults: [{ at: 100ms, do: pause, who: primary }]");
+  assert.equal(result.verdict, "pass");
+  assert.equal(progressOf(result)?.verdict, "pass");
+  assert.ok(result.ms < 450, `the clients stop at their first answer, not at ${result.ms} ms`);
+});
+
+test("expect.allow excuses progress, and a client that has finished needs no answer", async () => {
+  assert.equal((await run(`${HANGS}expect: { allow: [progress] }`)).verdict, "pass");
+  assert.equal((await run(`params: { flaw: hangs, each: 8 }\nfaults: [${CUT}]`)).verdict, "pass");
+});
+
+test("a server that stays down excuses progress, unless nobody has used it", async () => {
+  for (const fault of [keepDown("primary"), keepDown("backup"), keepDown("backup", "0ms")]) {
+    const result = await run(`params: { flaw: hangs }\nfaults: [${fault}]`);
+    assert.equal(progressOf(result)?.verdict, "pass", fault);
+    assert.match(progressOf(result)!.caveat!, /^client 1 got no answer, but \w+ stays down$/);
+  }
+  const result = await run(`params: { flaw: hangs }\nfaults: [${CUT}, ${keepDown("bystander")}]`);
+  assert.equal(progressOf(result)?.verdict, "fail");
+});
+
+test("a client that only awaits the timeout of a lost call makes progress inconclusive", async () => {
+  const result = await run(`params: { timeout: 5000 }
+faults: [{ at: 100ms, do: partition, who: clients, for: 60ms }]`);
+  assert.equal(result.verdict, "inconclusive");
+  assert.match(progressOf(result)!.message, /Shorten its timeout/);
+});
+
+test("a refusal is an answer, unless progress has a time limit", async () => {
+  assert.equal((await run(REFUSES)).verdict, "pass");
+  const limit = "expect: { eventually: { progress: 600ms } }";
+  const result = await run(`${REFUSES}${limit}`);
+  assert.equal(result.verdict, "fail");
+  assert.match(progressOf(result)!.message, /no success within 600 ms.*the refusal "no leader"/);
+  assert.equal((await run(`faults: [${CUT}]\n${limit}`)).verdict, "pass");
+});
+
+test("a fuzz run with only refusals is inconclusive, unless the shop sells out anyway", async () => {
+  const fuzzOnce = async (params: string) => {
+    const scenario = await parse(`until: 300ms\nquiet: 200ms\nparams: ${params}`, "./fragile.ts");
+    const schedule = fuzzSchedule(1, { scenario, faults: ["partition"] });
+    return progressOf(await runSchedule(schedule, { seed: 1, mode: "sim" }))!;
+  };
+  const { verdict, message } = await fuzzOnce("{ flaw: refuses }");
+  assert.equal(verdict, "inconclusive");
+  assert.match(message, /only refused after the faults.*"no leader"/);
+  assert.equal((await fuzzOnce("{ stock: 3 }")).verdict, "pass");
+  assert.equal((await fuzzOnce("{}")).verdict, "pass");
+});
+
+test("a retried operation stays in the history only if an attempt can have had an effect", async () => {
+  const lostReplies = await run(`params: { retries: true }
+faults: [{ at: 100ms, do: link, who: primary, to: clients, loss: 100%, for: 60ms }]`);
+  assert.equal(verdictsOf(lostReplies)["linearizable"], "pass");
+  assert.equal((await run("params: { retries: true, stock: 3 }")).verdict, "pass");
+});
+
+test("a fault on a client that does not exist makes the run inconclusive", async () => {
+  const result = await run(
+    "faults: [{ at: 100ms, do: partition, groups: [[primary], [client 2]] }]",
+  );
+  assert.equal(verdictsOf(result)["faults-fired"], "inconclusive");
+});
+
+test("a misspelled name in neverCrash makes a run inconclusive, and stops the fuzzer", async () => {
+  const { schedule, ...result } = await run("params: { neverCrash: [backupp] }");
+  const expected = /unknown actor "backupp" - did you mean "backup"/;
+  assert.equal(result.verdict, "inconclusive");
+  assert.match(result.checks.find(({ check }) => check === "never-crash")!.message, expected);
+  const fuzzed = fuzzSchedule(1, { scenario: schedule });
+  await assert.rejects(runSchedule(fuzzed, { seed: 1, mode: "sim" }), expected);
+});
