@@ -4,13 +4,65 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import process from "node:process";
+import { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { detectInvocation } from "./invocation.ts";
 import { codeOf, errorText, exitCodeOf, UsageError } from "./errors.ts";
-import type { ExecResult, Io, LaunchResult, StopReason } from "./io.ts";
+import type { ExecResult, Io, LaunchResult, Output, StopReason } from "./io.ts";
 import { VERSION } from "../actors/util/version.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+/**
+ * Returns an `Io` for a command that runs inside another program. It leaves the streams, the signals
+ * and the console of the process alone.
+ *
+ * @param signal stops the command as Ctrl-C does
+ */
+export function embeddedIo(output: Output, signal: AbortSignal | undefined): Io {
+  return {
+    ...describeProcess(),
+    stdin: Readable.from([]),
+    stdout: output,
+    stderr: output,
+    cwd: process.cwd(),
+    // The flags of this process, such as those of a test runner, are not meant for the command.
+    called: detectOwnInvocation([]),
+    onStop(fn) {
+      const stop = (): void => fn("SIGINT");
+      signal?.addEventListener("abort", stop);
+      return {
+        restoreDefaultSignals() {},
+        [Symbol.dispose]: () => signal?.removeEventListener("abort", stop),
+      };
+    },
+  };
+}
+
+/** Returns the parts of an `Io` that do not depend on who owns the process. */
+function describeProcess(): Omit<Io, "stdin" | "stdout" | "stderr" | "cwd" | "called" | "onStop"> {
+  return {
+    env: process.env,
+    runtime: runtimeName(),
+    async createCluster(options) {
+      // Imported lazily, so that help and usage errors appear quickly.
+      const { startCluster } = await import("../p2p/cluster/start_cluster.ts");
+      // Disable the `observe` option, which would open a second control socket. The CLI's clusters
+      // have their own socket or are too short-lived to need one.
+      return await startCluster({ ...options, observe: false });
+    },
+    launch,
+    self: [process.execPath, ...selfArguments()],
+    exec,
+    open,
+    exit: (code) => process.exit(code),
+  };
+}
+
+function detectOwnInvocation(flags?: readonly string[]): string {
+  const self = [process.execPath, ...selfArguments(flags)];
+  return detectInvocation({ env: process.env, cwd: process.cwd(), self });
+}
 
 /** Returns the `Io` of the current process, and installs error handlers on stdout and stderr. */
 export function processIo(): Io {
@@ -28,33 +80,20 @@ export function processIo(): Io {
     });
   }
   const isGone = leaveRemovedFolder();
-  const self = [process.execPath, ...selfArguments()];
   return {
+    ...describeProcess(),
     stdin: process.stdin,
     stdout: process.stdout,
     stderr: process.stderr,
-    env: process.env,
-    runtime: runtimeName(),
     get cwd() {
       if (!isGone) return process.cwd();
       throw new UsageError("The current directory no longer exists", {
         hint: "Change to another directory, for example: cd ~",
       });
     },
-    async createCluster(options) {
-      // Imported lazily, so that help and usage errors appear quickly.
-      const { startCluster } = await import("../p2p/cluster/start_cluster.ts");
-      // Disable the `observe` option, which would open a second control socket. The CLI's clusters
-      // have their own socket or are too short-lived to need one.
-      return await startCluster({ ...options, observe: false });
-    },
-    launch,
-    self,
     get called() {
-      return detectInvocation({ env: process.env, cwd: process.cwd(), self });
+      return detectOwnInvocation();
     },
-    exec,
-    open,
     onStop(fn) {
       const isIdle = (signal: StopReason): boolean =>
         signal === "SIGHUP" && isStartedByNohup(process.env);
@@ -80,7 +119,6 @@ export function processIo(): Io {
       const threads = await import("../actors/runtime/threads/redirect_console.ts");
       return threads.divertConsoleToStderr();
     },
-    exit: (code) => process.exit(code),
   };
 }
 
@@ -163,9 +201,9 @@ async function launch(
 }
 
 /** Returns the arguments with which Node or Deno starts this program again. */
-function selfArguments(): string[] {
+function selfArguments(flags: readonly string[] = process.execArgv): string[] {
   const url = new URL(import.meta.url.endsWith(".ts") ? "./main.ts" : "./main.js", import.meta.url);
-  if (process.versions["deno"] === undefined) return [...process.execArgv, fileURLToPath(url)];
+  if (process.versions["deno"] === undefined) return [...flags, fileURLToPath(url)];
   if (url.protocol !== "file:") return ["run", "-A", url.href];
   // Deno runs a package from its npm cache only through an `npm:` specifier.
   if (/\/npm\/[^/]+\/troupe\/\d/.test(url.pathname)) return ["run", "-A", `npm:troupe@${VERSION}`];

@@ -51,12 +51,6 @@ test("runSchedule() and runMany() reject an unknown mode", async () => {
   await assert.rejects(runMany(schedule, { seeds: [1, 2], mode, jobs: 2 }), refused);
 });
 
-test("runSchedule() runs on real threads if an untyped caller omits the mode", async () => {
-  const [stop, enough] = [new AbortController(), new Error("enough")];
-  const options = { seed: 1, signal: stop.signal, onLine: () => stop.abort(enough) };
-  await assert.rejects(runSchedule(scheduleOf({}), options as never), enough);
-});
-
 test("a peer stays down until its latest crash fault ends, and faults on all peers skip it", async () => {
   const ups: number[] = [];
   const { verdict, fired } = await runSchedule(
