@@ -65,8 +65,6 @@ export interface PeerFrame {
   /** A short status label, such as `crashed` or `tracker, paused`. */
   readonly tag: string;
   readonly isAsleep: boolean;
-  /** Whether `tag` names a fault of the running peer. */
-  readonly hasFault: boolean;
   /** Whether the peer is down, and its supervisor is going to restart it. */
   readonly awaitsRestart: boolean;
   /** The speech bubble text that explains why the peer has just rejected a vote request. */
@@ -293,7 +291,6 @@ class FrameBuilder {
           ) ?? [],
         tag: state.join(", "),
         isAsleep,
-        hasFault: role !== "down" && own.some(({ verb }) => verb !== "crash"),
         awaitsRestart: role === "down" && history.restarts.isExpected(id, t),
         rejectionText: refusal?.from === peer
           ? describeRejection(history.messages.getRejectionReason(refusal)!)

@@ -218,6 +218,7 @@ function PeerCard(
   );
   const pauses = picture.faults.filter((one) => one.verb === "pause" && one.targets.includes(id));
   const sleepers = [...new Set(pauses.flatMap(({ targets }) => targets))];
+  const wake = sleepers.length > 1 ? printable(`Resume ${listPeers(sleepers)}`) : "Resume";
   const seat = getPeerPosition(peer, sizes);
   return (
     <Card
@@ -229,11 +230,7 @@ function PeerCard(
     >
       {role === "down" ? button("Restart", "restart") : button("Crash", "crash")}
       {isAsleep
-        ? (
-          <button type="button" class="soft" onClick={() => stage.endFaults(pauses)}>
-            {sleepers.length > 1 ? printable(`Resume ${listPeers(sleepers)}`) : "Resume"}
-          </button>
-        )
+        ? <button type="button" class="soft" onClick={() => stage.endFaults(pauses)}>{wake}</button>
         : role !== "down" && button("Pause", "pause")}
       {button("Isolate", "partition")}
       <button type="button" class="soft" onClick={() => stage.openAdvancedFor(id)}>

@@ -118,8 +118,6 @@ export interface Wall {
   readonly between: readonly [number, number];
 }
 
-type WallShape = Pick<Wall, "line" | "ground">;
-
 /** The maximum number of blocked links that get a wall each. More would be unreadable. */
 const MAX_LINK_WALLS = 40;
 
@@ -171,7 +169,7 @@ export function computeWalls(
 }
 
 /** Returns a wall along the line through `a` and `b`, extended to both edges of the diagram. */
-function createStraightWall([a, b]: readonly [Point, Point], behind: Point): WallShape {
+function createStraightWall([a, b]: readonly [Point, Point], behind: Point): Omit<Wall, "between"> {
   const length = distance(a, b);
   const off = crossProduct(a, b, CENTER) / length;
   const foot = offsetLeft(CENTER, a, b, off);
@@ -195,7 +193,7 @@ function createCurvedWall(
   first: number,
   length: number,
   { count, ring, timerRing, weight }: RingSizes,
-): WallShape {
+): Omit<Wall, "between"> {
   const [from, to] = [getPeerAngle(first - 0.5, count), getPeerAngle(first + length - 0.5, count)];
   const outer = Math.min(ring + timerRing + 20, 440);
   const half = Math.PI * length / count;

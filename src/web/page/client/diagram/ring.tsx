@@ -31,8 +31,10 @@ interface RingInteraction {
   readonly isStill: boolean;
   peer(peer: number): void;
   message(message: Message): void;
-  readonly wall: ((wall: Wall) => void) | undefined;
+  readonly wall: HealWall;
 }
+
+type HealWall = ((wall: Wall) => void) | undefined;
 
 interface RingProps {
   readonly picture: Frame;
@@ -162,14 +164,7 @@ export function Ring(props: RingProps): JSX.Element {
         <FlowArrows flows={flows} peers={peers} sizes={sizes} />
         {isAsking && <text class="query" x="500" y="510" aria-hidden="true">?</text>}
         {walls.map((wall, i) => (
-          <g
-            key={i}
-            class="wall"
-            {...touch?.wall &&
-              getButtonAttributes("Network fault: select to heal", () => touch.wall!(wall))}
-          >
-            <PartitionWall wall={wall} weight={sizes.weight} />
-          </g>
+          <PartitionWall key={i} wall={wall} weight={sizes.weight} heal={touch?.wall} />
         ))}
         {peers.map((positioned, peer) => (
           <Peer
@@ -235,6 +230,7 @@ function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
   const arc = rim - 7 * weight;
   const hasRing = ring !== undefined && !isCandidate;
   const isChosen = touch?.chosen.includes(id);
+  const hasFault = props.picture.faults.some(({ targets }) => targets.includes(id));
   const sign = abbreviatePeerId(id);
   const showsEpoch = !isMute && role !== "down" && radius >= MIN_EPOCH_RADIUS;
   const letters = radius * (isCandidate ? 0.56 : showsEpoch ? 0.88 : 1.03) *
@@ -299,7 +295,7 @@ function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
           {epochLabel}
         </text>
       )}
-      {isCrowd && positioned.hasFault && (
+      {isCrowd && role !== "down" && hasFault && (
         <g class="fault-mark" transform={`translate(${0.8 * radius} ${-0.8 * radius})`}>
           <circle r={Math.max(12, 0.5 * radius)} />
           <text font-size={Math.max(20, 0.8 * radius)} aria-hidden="true">!</text>
@@ -431,7 +427,7 @@ function PeerLabels({ positioned, peer, sizes, guess }: PeerProps): JSX.Element 
 }
 
 function PartitionWall(
-  { wall, weight }: { readonly wall: Wall; readonly weight: number },
+  { wall, weight, heal }: { readonly wall: Wall; readonly weight: number; readonly heal: HealWall },
 ): JSX.Element {
   const { line, link, isOneWay } = wall;
   const row = (by: number): string =>
@@ -441,8 +437,9 @@ function PartitionWall(
   // show that direction.
   const tip = link && interpolate(...link, 0.5 - 40 * k / distance(...link));
   const tail = link && interpolate(...link, 0.5 - 66 * k / distance(...link));
+  const button = heal && getButtonAttributes("Network fault: select to heal", () => heal(wall));
   return (
-    <g style={{ "--w": k }}>
+    <g class="wall" style={{ "--w": k }} {...button}>
       {link && <path class="way" d={toSvgPath(link)} />}
       {isOneWay && (
         <path

@@ -63,7 +63,7 @@ export class Follow {
 
   /** Jumps to the present, and follows the running cluster from then on. */
   now(): void {
-    if (this.#source.isSuspended) {
+    if (this.#source.outdated) {
       this.#awaitsHistory = true;
       return this.#source.reload();
     }

@@ -6,6 +6,7 @@ import { untimedFaultToFile } from "../../../../lab/scenario/to_file.ts";
 import type { ClusterUpdate, LiveEvent, LiveStatus } from "../../../live/protocol.ts";
 import { fetchPromptly } from "../fetch_promptly.ts";
 import { indexAfter, insertByTime } from "../../history/by_time.ts";
+import type { EndedDownload } from "../../live/downloads.ts";
 import { LiveTraceBuilder } from "../../live/live_trace.ts";
 import { findOpeningState } from "../../live/opening_state.ts";
 import type { ManualFault, RunListener, Source, SourceCapabilities } from "../../source.ts";
@@ -19,12 +20,6 @@ const IDLE_UPDATE_INTERVAL_MS = 900;
 const RETRY_DELAY_MS = 1_000;
 /** The time between requests for the cluster's status while it emits no events. */
 const STATUS_INTERVAL_MS = 1_000;
-
-interface RequestedDownload {
-  readonly peer: string;
-  readonly name: string;
-  readonly fileId: string;
-}
 
 /** Connects the page to a running cluster through the server that served the page. */
 export class LiveSource implements Source {
@@ -42,7 +37,7 @@ export class LiveSource implements Source {
   /** The `performance.now()` time of the latest status. `Infinity` while a request is pending. */
   #statusReadAt = -Infinity;
   /** The downloads that this page has requested, until they end. */
-  readonly requests: Signal<readonly RequestedDownload[]> = signal([]);
+  readonly requests: Signal<readonly Omit<EndedDownload, "tone" | "outcome">[]> = signal([]);
   /** Whether the next poll reloads the history. */
   #needsHistory = true;
   /** The number of the last received event. */
@@ -57,11 +52,11 @@ export class LiveSource implements Source {
   }
 
   /**
-   * Whether peers on other machines have joined or left since the event history was loaded. If so,
-   * the page shows an outdated list of peers until `reload()` is called.
+   * Whether the listener needs a `reload()`, because events were withheld from it, or because peers
+   * on other machines have joined or left.
    */
   get outdated(): boolean {
-    return this.#outdated;
+    return this.#outdated || this.#isSuspended;
   }
 
   /** The IDs of this machine's peers. The page can start downloads only on these peers. */
@@ -72,11 +67,6 @@ export class LiveSource implements Source {
   /** Reloads the last minute of history, which bounds the page's memory. */
   reload(): void {
     this.#needsHistory = true;
-  }
-
-  /** Whether the listener lacks the latest events. */
-  get isSuspended(): boolean {
-    return this.#isSuspended;
   }
 
   /** Stops delivering events until the history is reloaded, which limits the page's memory. */

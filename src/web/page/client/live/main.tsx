@@ -16,10 +16,7 @@ const stage = new PageState(source);
 if (start.plan.restart !== false) stage.faultDuration.value = "default";
 const { player } = stage;
 const follow = new Follow(player, source);
-stage.returnToPresent = () => {
-  stage.picked.value = undefined;
-  follow.now();
-};
+stage.returnToPresent = () => follow.now();
 
 render(
   <App stage={stage}>

@@ -25,12 +25,10 @@ export function Transfers(
   const running = source.present.value?.transfers ?? [];
   const waiting = source.requests.value.filter((one) =>
     !running.some(({ peer, fileId }) => peer === one.peer && fileId === one.fileId)
-  ).map((one) => ({ ...one, tone: "dim", outcome: `waiting for ${one.peer}` }));
+  ).map((one) => ({ ...one, tone: "dim" as const, outcome: `waiting for ${one.peer}` }));
   const isCurrent = (one: EndedDownload): boolean =>
     [...running, ...waiting].some(({ peer, name }) => peer === one.peer && name === one.name);
-  const renderRow = (
-    { peer, fileId, name, tone, outcome }: typeof waiting[number],
-  ): JSX.Element => (
+  const renderRow = ({ peer, fileId, name, tone, outcome }: EndedDownload): JSX.Element => (
     <li key={`${peer} ${fileId} ${name}`}>
       <strong>{printable(name)}</strong> <span class="dim">to</span> {peer}{" "}
       <span class={tone}>{printable(outcome)}</span>
@@ -38,13 +36,7 @@ export function Transfers(
   );
   const rows = [
     ...waiting.map(renderRow),
-    ...running.map((one) => (
-      <Running
-        key={`${one.peer} ${one.id}`}
-        source={source}
-        transfer={one}
-      />
-    )),
+    ...running.map((one) => <Running key={one.peer + one.id} source={source} transfer={one} />),
     ...ended.slice(0, MAX_ENDED_DOWNLOADS).filter((one) => !isCurrent(one)).map(renderRow),
   ];
   if (rows.length === 0 && limit === undefined) {

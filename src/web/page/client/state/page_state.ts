@@ -91,9 +91,7 @@ export class PageState {
   /** The peer index or the message whose details card is open. */
   readonly card: Signal<number | Message | undefined> = signal(undefined);
   /** The index of the peer that the user predicts as the next tracker, and when the page asked. */
-  readonly #guess: Signal<{ readonly peer: number; readonly t: number } | undefined> = signal(
-    undefined,
-  );
+  readonly #guess = signal<{ readonly peer: number; readonly t: number } | undefined>(undefined);
   /** The predicted peer, from the question until the election after the one that it concerns. */
   readonly guess: ReadonlySignal<number | undefined> = computed(() => {
     const [guess, now] = [this.#guess.value, this.player.t.value];

@@ -246,9 +246,7 @@ function SuggestedFaults(
   const isCut = walls.length > 0;
   const chooseAction = (): [name: string, act: () => void] => {
     if (isCut) return ["Heal the network", () => stage.endFaults(walls)];
-    if (pause !== undefined) {
-      return [`Resume ${listPeers(pause.targets)}`, () => stage.endFaults([pause])];
-    }
+    if (pause) return [`Resume ${listPeers(pause.targets)}`, () => stage.endFaults([pause])];
     if (tracker !== undefined) {
       return [`Crash ${tracker}`, () => stage.injectOffer(FAULT_OFFERS.crash[0]!, [target])];
     }
