@@ -127,4 +127,4 @@ different upload speeds:
 which peer finished first:
   - reports#results-by-peer
 crash an actor from code:
-  - faults
+  - faults#crash-or-pause-an-actor-from-code
