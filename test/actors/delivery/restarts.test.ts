@@ -146,6 +146,20 @@ it("a tell that a partition has dropped does not reach a later successor", async
   assert.deepEqual(t.handled, ["first", "before"]);
 });
 
+it("an ask by name rejects if its caller's thread exits during the lookup", async () => {
+  await using t = await start({});
+  const codes = [];
+  const caller = actor((ctx) => ({
+    call() {
+      ctx.registry.via("importer").ask.add("late").catch(({ code }) => codes.push(code));
+      ctx.stop();
+    },
+  }));
+  (await t.world.spawn(caller, undefined, { placement: "thread" })).tell.call();
+  await t.world.advance(1_000);
+  assert.deepEqual(codes, ["aborted"]);
+});
+
 it("a kill ends a chain of 1,500 children", async () => {
   await using world = await simulate({ seed: 1 });
   const link = actor((ctx) => ({ extend: () => ctx.spawn(link) }));
