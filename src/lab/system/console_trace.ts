@@ -24,7 +24,7 @@ const MAX_LINE_CHARS = 10_000;
 
 const NOTE = {
   kind: "console",
-  text: "the system wrote to the console. troupe replay shows that output.",
+  text: "the system wrote to the console. troupe replay shows each line with its node and time.",
 };
 const OMITTED = "(The run has logged too much. Its further output is omitted.)";
 

@@ -74,14 +74,25 @@ function run({ path: cwd }: TempDir, [program, ...args]: readonly string[]) {
   return result;
 }
 
-test("console output never breaks --json, and only a replay shows it, up to --until", async () => {
+test("a single run prints console output once, and to stderr with --json", async () => {
+  await using dir = await createProject(30_000);
+  const listOutput = (line: string) => {
+    const { stdout, stderr } = run(dir, [...PROGRAM, ...line.split(" ")]);
+    return [stdout, stderr].map((text) => text.match(/^(first|second)$/gm) ?? []);
+  };
+  assert.deepEqual(listOutput("run x.yaml"), [["first", "second"], []]);
+  assert.deepEqual(listOutput("run x.yaml --json"), [[], ["first", "second"]]);
+  assert.deepEqual(listOutput("run x.yaml --matrix until=200ms,300ms"), [[], []]);
+});
+
+test("console output never breaks --json, and a replay shows it up to --until", async () => {
   await using dir = await createProject(30_000);
   const troupe = (line: string) => run(dir, [...PROGRAM, ...line.split(" ")]);
   const parse = (line: string) => troupe(line).stdout.trim().split("\n").map((l) => JSON.parse(l));
   parse("run x.yaml --live --json");
-  const { stdout, stderr } = troupe("run x.yaml");
+  const { stdout, stderr } = troupe("run x.yaml --runs 2");
   assert.doesNotMatch(stdout + stderr, /first|second/);
-  assert.match(stdout, /troupe replay shows that output/);
+  assert.match(stdout, /troupe replay shows each line/);
   const logs = parse("replay --json").filter(({ kind }) => kind === "lab.log");
   assert.deepEqual(logs.map(({ data }) => data.text), ["loaded", "first", "second"]);
   const replay = troupe("replay --until 50ms");

@@ -47,6 +47,10 @@ function redirect(streams: Streams, print: Print): Disposable {
   };
 }
 
+export function isConsoleRedirected(): boolean {
+  return Boolean(getEnvironmentData(KEY));
+}
+
 /** Forwards this worker thread's console output, if {@linkcode redirectConsole} is in effect. */
 export function inheritConsole(): void {
   const streams = getEnvironmentData(KEY) as Streams | false | undefined;
