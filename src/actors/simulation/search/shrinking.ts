@@ -1,6 +1,8 @@
 // Minimizes a failing test by removing steps and faults, and by shortening faults.
 
+import { listCauses } from "../../error_causes.ts";
 import { ActorError, InvalidOptionError, TroupeError } from "../../mod.ts";
+import { isUserLocation, listLocations } from "../../runtime/core/stack_frames.ts";
 import { checkFunction } from "../../validate.ts";
 import type { ScheduledFault } from "../nemesis/schedule.ts";
 import { isError } from "../../util/is_error.ts";
@@ -9,6 +11,8 @@ import { isError } from "../../util/is_error.ts";
 const MAX_SHRINK_RUNS = 500;
 /** The number of seeds to try for each step that is left out, and the total number of runs. */
 const [MAX_OTHER_SEEDS, MAX_OTHER_SEED_RUNS] = [200, 2_000];
+/** The location of a frame in an installed or remote package, such as an assertion library. */
+const LIBRARY_LOCATION = /[\\/]node_modules[\\/]|\/npm\/registry\.|^https?:/;
 
 /** Runs and records the named steps of a test, and skips the steps that shrinking has removed. */
 export class TestSteps {
@@ -101,14 +105,28 @@ export async function minimizeAcrossSeeds(
 /**
  * Returns a key for comparing failures: the error's name and first line, without the parts that
  * change when a run shrinks. These are numbers, the advice after the first sentence of a failed
- * call, and the values after a colon in a test's own error.
+ * call, and the values after a colon in a test's own error. Such an error's key also has the place
+ * that threw it, because all assertions share a few messages.
  */
 export function failureSignature(error: unknown): string {
   const { name, message } = isError(error) ? error : { name: "", message: String(error) };
   let end = /\n|: /;
   if (error instanceof ActorError) end = /\n|\. /;
   else if (error instanceof TroupeError) end = /\n/;
-  return `${name} ${message.split(end, 1)[0]}`.replace(/\d+(\.\d+)?/g, "#");
+  const text = `${name} ${message.split(end, 1)[0]}`.replace(/\d+(\.\d+)?/g, "#");
+  return `${text} ${locateAssertion(error) ?? ""}`;
+}
+
+/**
+ * Returns the place outside troupe and libraries, such as `bank.test.js:12:5`, that threw `error` or
+ * its innermost cause. Returns undefined if that is one of troupe's errors, whose texts differ.
+ */
+export function locateAssertion(error: unknown): string | undefined {
+  const innermost = isError(error) ? listCauses(error).at(-1) : undefined;
+  if (innermost === undefined || innermost instanceof TroupeError) return undefined;
+  return listLocations(String(innermost.stack))
+    .find((location) => isUserLocation(location) && !LIBRARY_LOCATION.test(location))
+    ?.replace(/\?.*?(?=:\d+:\d+$)/, "").replace(/^.*[\\/]/, "");
 }
 
 /**

@@ -404,5 +404,17 @@ describe("a search without failed assertions", () => {
     await everySeed(1, test, { failOnError: (name) => name !== "lift" });
     const { message } = await failureOf(test, { failOnError: true });
     assert.match(message, /lift exited with an error: out of order/);
+    assert.ok(message.endsWith("with everySeed({ from: 1, to: 1 }, test, { failOnError })"));
+  });
+
+  it("does not shrink a failure into that of another assertion", async () => {
+    const { cause, message } = await failureOf(async (world) => {
+      const isOpen = world.step("open", () => true) ?? false;
+      assert.equal(isOpen, true);
+      await world.step("wait", () => world.advance(1));
+      assert.equal(world.step("pay", () => 5) ?? 0, 0);
+    }, { shrink: true });
+    assert.equal((cause as assert.AssertionError).actual, 5);
+    assert.match(message, /needs 2 of 3 steps: open, pay/);
   });
 });
