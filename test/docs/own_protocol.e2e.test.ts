@@ -1,16 +1,22 @@
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import process from "node:process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { noBrowser, openPage } from "../support/browser.ts";
 import { NEEDS_BASH } from "../support/system.ts";
 import { tempDir } from "../support/temp_dir.ts";
+import { runInProject } from "./deno_project.ts";
 import { createSandbox, typeLine } from "./shell.ts";
 import { ON_DENO, ROOT, troupe } from "./troupe.ts";
-import { missingFrom, type Shown, tasksOf } from "./tutorial.ts";
+import { missingFrom, type Shown, type Task, tasksOf } from "./tutorial.ts";
 
 const PAGE = new URL("docs/how-to/test_your_own_protocol.md", ROOT);
+
+type TestFile = Exclude<Task, Shown>;
 
 const findExample = (name: string): string =>
   fileURLToPath(new URL(`examples/protocols/${name}`, ROOT));
@@ -24,12 +30,31 @@ test("the commands of the guide to protocols print what it shows", {
   await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
   await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
   const tasks = tasksOf(await readFile(PAGE, "utf8")) as Shown[];
+  const { file, text } = tasks.pop() as unknown as TestFile;
   assert.equal(tasks.length, 8);
   for (const { command, exit, prints } of tasks) {
     const { code, output } = await typeLine(command.replace(/^npx /, ""), sandbox);
     assert.equal(code, exit, `$ ${command}\n${output}`);
     assert.equal(missingFrom(output, prints), undefined, `$ ${command}\n${output}`);
   }
+  await dir.write(file, text);
+  // A test runner reports to its parent if it inherits this variable.
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
+  const args = ["--test", "--test-reporter=tap", file];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: dir.path, env });
+  assert.match(stdout, /^# pass 2$/m);
+});
+
+test("the guide's test file runs under deno test", { skip: !ON_DENO }, async () => {
+  const { file, text } = tasksOf(await readFile(PAGE, "utf8")).at(-1) as TestFile;
+  const scenario = await readFile(findExample("raft.yaml"), "utf8");
+  const { stdout } = await runInProject(["test", "-A", file], {
+    [file]: text.replace(/runs: \d+/g, "runs: 2"),
+    "raft.js": await readFile(findExample("raft.js"), "utf8"),
+    "raft.yaml": scenario,
+    "small.yaml": scenario.replace("bug: none", "bug: longest-log"),
+  });
+  assert.match(stdout, /2 passed \| 0 failed/);
 });
 
 test("the protocols pass on real threads", async () => {

@@ -74,3 +74,10 @@ test("the Raft store passes under random faults", async () => {
     );
   }
 });
+
+test("the fuzzer can inject each crash that it plans for the Raft store", async () => {
+  const schedule = fuzzSchedule(2, { scenario: await read("none") });
+  const { fired } = await runSchedule(schedule, { seed: 2, mode: "sim" });
+  assert.ok(fired.length > 20, "the crashes are dense enough to meet an actor that is starting");
+  assert.deepEqual(fired.filter(({ failed }) => failed !== undefined), []);
+});
