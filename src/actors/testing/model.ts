@@ -3,6 +3,7 @@
 import { inspect } from "node:util";
 import { isRef } from "../refs/make_ref.ts";
 import { InvalidOptionError, show } from "../mod.ts";
+import { errorMessage } from "../util/is_error.ts";
 
 /** The result of applying one operation to a model's state. */
 export interface Outcome<State> {
@@ -16,7 +17,9 @@ export interface Outcome<State> {
 
 /**
  * A sequential specification for {@linkcode assertLinearizable}: an initial state and a pure
- * function for each operation. States and replies are compared by value.
+ * function for each operation. States and replies are compared by value, so a state must not contain
+ * functions or private fields. An operation may depend on the order of a map, a set or an object's
+ * keys. It must not throw, because it is also applied in orders that did not happen.
  *
  * @example
  * ```ts
@@ -44,7 +47,7 @@ export interface Model<State> {
   key?(...args: readonly unknown[]): unknown;
 }
 
-/** @throws InvalidOptionError if the model has no such operation, or it returns no outcome */
+/** @throws InvalidOptionError if the model has no such operation, or it throws or returns no outcome */
 export function applyOperation<State>(
   { operations }: Model<State>,
   state: State,
@@ -59,10 +62,21 @@ export function applyOperation<State>(
       `an operation that the model defines: ${known}`,
     );
   }
-  const outcome: unknown = operations[name]!(state, ...args as never[]);
+  let outcome: unknown;
+  try {
+    outcome = operations[name]!(state, ...args as never[]);
+  } catch (cause) {
+    const error = new InvalidOptionError("model", name, "", {
+      message: `The model's "${name}" operation threw in the state ${show(state)}: ` +
+        errorMessage(cause),
+      hint: "The check also tries orders that did not happen. To rule out an operation in a " +
+        "state, return an answer that the real operation never gives.",
+    });
+    throw Object.assign(error, { cause });
+  }
   if (isOutcome(outcome)) return outcome as Outcome<State>;
   const isAsync = outcome instanceof Promise;
-  if (isAsync) outcome.catch(() => {});
+  if (outcome instanceof Promise) outcome.catch(() => {});
   throw new InvalidOptionError("model", outcome, "{ state, answer }", {
     message: `The model's "${name}" operation returned ${isAsync ? "a promise" : show(outcome)}`,
     hint: "Return { state, answer } synchronously, or { state } to accept any reply.",
@@ -205,7 +219,7 @@ export function toCanonicalString(value: unknown): string {
 }
 
 /** Returns whether every item is a finite number. Returns `false` for a sparse array. */
-function hasOnlyFiniteNumbers(items: readonly unknown[]): boolean {
+export function hasOnlyFiniteNumbers(items: readonly unknown[]): boolean {
   for (const item of items) if (!Number.isFinite(item)) return false;
   return true;
 }

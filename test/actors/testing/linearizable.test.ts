@@ -240,7 +240,7 @@ function createLossyHistory(count: number): Operation[] {
 }
 
 costly.test("assertLinearizable() decides a long history with lost replies by default", () => {
-  assert.equal(isLinearizable(createLossyHistory(2_000), register(0)), true);
+  assert.equal(isLinearizable(createLossyHistory(10_000), register(0)), true);
 });
 
 costly.test("assertLinearizable() rejects a model that mutates its state", () => {
