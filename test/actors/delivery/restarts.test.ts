@@ -128,6 +128,21 @@ for (const placement of ["local", "thread"]) {
       await world.system.down(top);
       assert.deepEqual(cleaned, [0, 1, 2, 3]);
     });
+
+    it("the option shutdown limits the wait of a restart for a grandchild's cleanup", async () => {
+      const level = actor(async (ctx, depth) => {
+        if (depth === 2) ctx.onTerminate(() => new Promise(() => {}));
+        else await ctx.spawn(level, depth + 1, { placement });
+        return { ping() {}, fail: () => Promise.reject(new Error("a bug")) };
+      });
+      const top = child({ id: "top", name: "top", start: level, args: 0, shutdown: 300 });
+      await using world = await simulate({ seed: 1, root: supervisor({}, [top]) });
+      const { ask } = world.registry.via("top");
+      const crashedAt = world.now;
+      await assert.rejects(ask.fail());
+      await ask.ping();
+      assert.ok(world.now - crashedAt < 1_000, `${world.now - crashedAt} ms`);
+    });
   });
 }
 
