@@ -128,3 +128,14 @@ test("a snapshot reports an import whose target it cannot determine", async () =
     assert.equal(unknownImport, target && `main.js imports ${target}`, text);
   }
 });
+
+test("a sweep notices an update of an imported package", async () => {
+  await using dir = await tempDir();
+  await dir.write("main.js", 'import "rules";');
+  await dir.write("node_modules/rules/index.js", "");
+  const hashOf = async (version: string): Promise<string> => {
+    await dir.write("node_modules/rules/package.json", JSON.stringify({ name: "rules", version }));
+    return (await new CodeSnapshots().take(join(dir.path, "main.js"))).hash;
+  };
+  assert.notEqual(await hashOf("1.0.0"), await hashOf("1.0.1"));
+});

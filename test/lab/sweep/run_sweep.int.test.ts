@@ -123,8 +123,16 @@ test("a live sweep stops when its new threads load an edited policy", async () =
   assert.deepEqual(await (await findRun(dir.path, "latest")).results(), []);
 });
 
-test("an edit of any file that the code can load stops the sweep", async () => {
-  for (const edited of ["system.mjs", "imported.mjs", "part.mjs", "lazy.mjs", "rule.mjs"]) {
+test("a sweep goes on if a script changes that it names but never loads", async () => {
+  await using dir = await createProject(WITHOUT_THRESHOLD);
+  const ran = await troupe(dir, "run s.yaml --runs 3 --jobs 1 --no-trace", () => {
+    appendFileSync(join(dir.path, "part.mjs"), "// output");
+  });
+  assert.deepEqual([ran.code, ran.runs], [0, 3], ran.stderr);
+});
+
+test("an edit of any file that the code can import stops the sweep", async () => {
+  for (const edited of ["system.mjs", "imported.mjs", "lazy.mjs", "rule.mjs"]) {
     await using dir = await createProject({
       ...WITHOUT_THRESHOLD,
       "imported.mjs": 'export default 0; export const load = () => import("./lazy.mjs");',
