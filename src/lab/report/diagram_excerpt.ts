@@ -1,5 +1,7 @@
 // Selects the part of a run that fits in a sequence diagram, and spaces its rows.
 
+import { TEST } from "../../actors/simulation/trace/trace_recorder.ts";
+import { isClientName } from "../system/client_names.ts";
 import {
   addArrivals,
   arrangeRows,
@@ -24,9 +26,9 @@ const MIN_PAUSE_FRACTION = 0.3;
 
 /**
  * How far from the focus a step is still shown, relative to an ordinary step. States summarize a
- * protocol, so they reach farthest.
+ * protocol, so they reach farthest, together with the requests of clients that changed them.
  */
-const REACH = { state: 40, causeOfState: 10, operation: 10 } as const;
+const REACH = { state: 40, clientsCause: 40, causeOfState: 10, operation: 10 } as const;
 
 /** How far the surroundings of a fault reach, relative to those of the focus. */
 const FAULT_REACH = 0.3;
@@ -96,15 +98,25 @@ function rankSteps(steps: readonly Step[], focus: number): Step[] {
 }
 
 /** @param all the steps and their arrivals, in order */
-function measureReaches(all: readonly Step[]): Map<Step | undefined, number> {
-  const reaches = new Map<Step | undefined, number>();
+function measureReaches(all: readonly Step[]): Map<Step, number> {
+  const reaches = new Map<Step, number>();
   const sendOf = new Map(all.map((step) => [step.message?.arrival, step]));
-  const lastReceived = new Map<string | undefined, Step | undefined>();
+  // Any of the messages that arrived together can have caused the next state.
+  const lastReceived = new Map<string | undefined, { t: number; sends: Step[] }>();
   for (const step of all) {
-    const { kind, actors: [actor], state } = step;
-    if (kind === "arrival") lastReceived.set(actor, sendOf.get(step));
+    const { kind, t, actors: [actor], state } = step;
+    if (kind === "arrival") {
+      if (lastReceived.get(actor)?.t !== t) lastReceived.set(actor, { t, sends: [] });
+      lastReceived.get(actor)!.sends.push(sendOf.get(step)!);
+    }
     if (kind === "operation") reaches.set(step, REACH.operation);
-    if (state) reaches.set(step, REACH.state).set(lastReceived.get(actor), REACH.causeOfState);
+    if (!state) continue;
+    reaches.set(step, REACH.state);
+    for (const send of lastReceived.get(actor)?.sends.splice(0) ?? []) {
+      const [sender = ""] = send.actors;
+      const isClients = sender === TEST || isClientName(sender);
+      reaches.set(send, isClients ? REACH.clientsCause : REACH.causeOfState);
+    }
   }
   return reaches;
 }
