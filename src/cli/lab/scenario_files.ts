@@ -5,7 +5,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { isCode, loadScenario, loadsTypeScript } from "../../lab/programs/load_scenario.ts";
 import type { MatrixSettings } from "../../lab/run_folder/layout.ts";
 import type { ReadScenario } from "../../lab/scenario/mod.ts";
-import { parseYamlDocument } from "../../lab/scenario/yaml_values.ts";
+import { parseYamlDocument, toData } from "../../lab/scenario/yaml_values.ts";
 import { combineOverrides } from "../../lab/sweep/overrides.ts";
 import { codeOf, UsageError } from "../errors.ts";
 import { nearest, printable } from "../../actors/util/text.ts";
@@ -79,7 +79,7 @@ async function withoutSystems(paths: readonly string[]): Promise<string[]> {
   for (const path of paths.filter((path) => !isCode(path))) {
     // A file that cannot be read is reported when it is loaded.
     const system: unknown = await readFile(path, "utf8")
-      .then((text) => parseYamlDocument(yaml, text).toJS().system).catch(() => undefined);
+      .then((text) => Object(toData(parseYamlDocument(yaml, text))).system).catch(() => undefined);
     if (typeof system === "string") systems.add(resolve(dirname(path), system));
   }
   return paths.filter((path) => !systems.has(path));

@@ -50,6 +50,26 @@ test("--set changes a merged parameter, and the aliases of an anchored value", a
   assert.deepEqual(await paramsOf("{ a: &n 1, b: *n }", { "params.a": "9" }), { a: 9, b: 9 });
 });
 
+test("--set gives the same result in any order, also through aliases and merge keys", async () => {
+  const params = "{ z: &z { in: { x: 0, y: 0, w: 0 } }, b: &b { <<: *z }, a: *b }";
+  const set = [["params.a.in.w", "3"], ["params.b.in.y", "2"], ["params.z.in.x", "1"]];
+  for (const order of [set, set.toReversed(), [...set.slice(1), set[0]!]]) {
+    assert.deepEqual(await paramsOf(params, Object.fromEntries(order)), {
+      z: { in: { x: 1, y: 0, w: 0 } },
+      b: { in: { x: 1, y: 2, w: 0 } },
+      a: { in: { x: 1, y: 2, w: 3 } },
+    });
+  }
+});
+
+test("--set can replace an anchored mapping, which can have many aliases", async () => {
+  const params = `{ a: &a { x: 1 }, b: [${Array(150).fill("{ <<: *a }")}] }`;
+  assert.deepEqual(await paramsOf(params, { "params.a": "{ y: 2 }" }), {
+    a: { y: 2 },
+    b: Array(150).fill({ y: 2 }),
+  });
+});
+
 test("a folder search omits the module of the key system, and not one in a comment", async () => {
   await using dir = await tempDir();
   await dir.write("a.yaml", "# system: other.scenario.js\nsystem:\n  my store.scenario.js\n");
