@@ -115,7 +115,10 @@ async function run(seed: number): Promise<string[]> {
     assert.ok([...live.values()].every(hasExited), `seed ${seed}: an idle actor did not stop`);
   }
   isRouterStopping = true;
-  await world.system.shutdown();
+  // The shutdown can drop the tells that wait for a restart of the router.
+  let owed = 0;
+  world.system.on("deadletter", ({ data }) => void (owed += Number(data.shutdown === true)));
+  assert.equal(await world.system.shutdown().then(() => 0, (error) => error.count), owed);
   await setImmediate();
 
   for (const [method, seen] of outcomes) {
