@@ -167,6 +167,8 @@ async function faults() {
     const keys = keysOf(verb).map(([name, { values, fileKey = name, about }]) =>
       code(fileKey) + (values ? `: ${values.map(code).join(", ")}` : about ? ` (${about})` : "")
     );
+    // Only scenario files accept a range of delays.
+    if (verb === "link") keys[keys.indexOf("`delay`")] += " (or a range)";
     const own = verb === "disk"
       ? [`\`fault\`: one or more of ${keys.join(", ")}`, "`by` (the delay of a slow disk)"]
       : keys;
