@@ -81,3 +81,13 @@ test("the fuzzer can inject each crash that it plans for the Raft store", async 
   assert.ok(fired.length > 20, "the crashes are dense enough to meet an actor that is starting");
   assert.deepEqual(fired.filter(({ failed }) => failed !== undefined), []);
 });
+
+test("random faults expose Figure 8 of the Raft paper", async () => {
+  const { schedule: scenario } = await readScenario(FILE, { set: { "params.bug": "figure-8" } });
+  let seed = 1_001;
+  while (
+    !(await listFailures(fuzzSchedule(seed, { scenario }), seed)).includes("leaderCompleteness")
+  ) {
+    assert.ok(++seed <= 1_200, "no seed exposes the bug");
+  }
+});

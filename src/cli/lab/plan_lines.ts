@@ -30,9 +30,12 @@ export function planLines(schedule: Schedule): string[] {
   ].map(printable);
 }
 
-function faultText({ when, verb, who, for: duration, with: details }: PlannedFault): string {
+function faultText(
+  { when, moment, verb, who, for: duration, with: details }: PlannedFault,
+): string {
   return [
     triggerText(when),
+    ...(moment === undefined ? [] : [`before "${moment.before}" number ${moment.nth}:`]),
     verb,
     ...(who === undefined ? [] : [typeof who === "string" ? who : who.join("+")]),
     ...(duration === undefined ? [] : [`for ${spanText(duration)}`]),

@@ -7,12 +7,16 @@ export class FuzzTally {
   runs = 0;
   runsWithFaults = 0;
   inconclusive = 0;
+  preventedCrashes = 0;
+  #hasCrashed = false;
   firstInconclusive: { readonly seed: string; readonly check: CheckResult } | undefined;
   readonly operations: { total: number; succeeded: number } = { total: 0, succeeded: 0 };
 
   add({ seed, verdict, fired, checks, stats }: RunResult): void {
     this.runs++;
     if (fired.some(({ failed }) => failed === undefined)) this.runsWithFaults++;
+    this.#hasCrashed ||= fired.some(({ verb, failed }) => verb === "crash" && failed === undefined);
+    this.preventedCrashes += stats.system?.preventedCrashes ?? 0;
     this.operations.total += stats.system?.operations ?? 0;
     this.operations.succeeded += stats.system?.answered ?? 0;
     if (verdict === "fail") return;
@@ -25,8 +29,14 @@ export class FuzzTally {
     this.firstInconclusive ??= { seed, check };
   }
 
-  /** Whether some fault was injected and most runs were conclusive. */
+  /** Whether the module's `mayCrash` prevented every crash that was tried. */
+  get preventedAllCrashes(): boolean {
+    return this.preventedCrashes > 0 && !this.#hasCrashed;
+  }
+
+  /** Whether some fault was injected, some crash was allowed, and most runs were conclusive. */
   get isSufficient(): boolean {
-    return this.runsWithFaults > 0 && 2 * this.inconclusive < this.runs;
+    return this.runsWithFaults > 0 && !this.preventedAllCrashes &&
+      2 * this.inconclusive < this.runs;
   }
 }

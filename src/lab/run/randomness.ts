@@ -39,6 +39,11 @@ export function nextOnGrid(time: number): number {
   return (Math.floor(time * GRID_STEPS_PER_MS) + 1) / GRID_STEPS_PER_MS;
 }
 
+/** Returns the last grid time before `time`. */
+export function previousOnGrid(time: number): number {
+  return -nextOnGrid(-time);
+}
+
 /** Rounds `time` to the nearest multiple of 1/1024 ms, the grid on which faults are injected. */
 export function roundToGrid(time: number): number {
   return Math.round(time * GRID_STEPS_PER_MS) / GRID_STEPS_PER_MS;

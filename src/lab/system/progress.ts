@@ -16,6 +16,8 @@ export interface ProgressFacts {
   listDead(): readonly string[];
   /** Returns whether any client or actor may have depended on the actor `name`. */
   hasTakenPart(name: string): boolean;
+  /** Returns whether the fuzzer has crashed actors without a limit by `mayCrash`. */
+  hadRandomCrashes(): boolean;
   /** Returns whether `client` still waits for the timeout of an ask that it sent before `time`. */
   awaitsTimeout(client: string, time: number): boolean;
 }
@@ -174,7 +176,10 @@ export class ProgressMonitor {
     }
     const message = `${client.name} got no ${nameNeed(goal)} within ${goal.limit} ms after all ` +
       `faults were undone; ${describeAnswer(client)}`;
-    return { verdict: "fail", message };
+    const advice = this.#facts.hadRandomCrashes()
+      ? ". If the protocol need not survive these crashes, set options.mayCrash."
+      : "";
+    return { verdict: "fail", message: message + advice };
   }
 }
 

@@ -95,3 +95,9 @@ test("a misspelled name in neverCrash makes a run inconclusive, and stops the fu
   const fuzzed = fuzzSchedule(1, { scenario: schedule });
   await assert.rejects(runSchedule(fuzzed, { seed: 1, mode: "sim" }), expected);
 });
+
+test("progress mentions mayCrash if it fails after a random crash", async () => {
+  const crash = '{ at: 0ms, before: "backup: ask copy", do: crash, who: bystander }';
+  const result = await run(`params: { flaw: hangs }\nfaults: [${CUT}, ${crash}]`);
+  assert.match(progressOf(result)!.message, /set options\.mayCrash\.$/);
+});

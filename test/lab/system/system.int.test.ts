@@ -36,7 +36,7 @@ test("a live run rejects a clock fault", async () => {
   await assert.rejects(runSchedule(schedule, { seed: 1, mode: "live" }), { code: "refused_fault" });
 });
 
-test("fuzz() finds the lost write, and shrink() reduces it to two faults", async () => {
+test("fuzz() finds the lost write, and shrink() reduces it to one fault", async () => {
   const plan = { scenario: await parse("until: 500ms\nexpect: { allow: [converged] }") };
   const { failed } = await fuzz({ plan, seed: 1, runs: 300, ms: Infinity, jobs: 1, failures: 1 });
   const [result] = failed;
@@ -49,7 +49,7 @@ test("fuzz() finds the lost write, and shrink() reduces it to two faults", async
     budget: { runs: 150, ms: Infinity },
     jobs: 1,
   });
-  assert.equal(schedule.faults.length, 2);
+  assert.equal(schedule.faults.length, 1);
   const smallest = await runSchedule(schedule, { seed, mode: "sim" });
   assert.equal(verdictsOf(smallest)["linearizable"], "fail");
 });

@@ -9,8 +9,6 @@ export interface WorldMonitor {
   readonly askGraceMs?: number;
   /** Milliseconds to add to the time limit of a wait for a condition. */
   readonly conditionGraceMs?: number;
-  /** Called when `event` is next, before time advances to `at`. Earlier events may still be added. */
-  upcoming?(event: WorldEvent, at: number): void;
   /** Called when `event` is due, before its thread handles it. */
   beforeEvent?(event: WorldEvent): void;
   /** Called before an actor takes messages from its mailbox. */

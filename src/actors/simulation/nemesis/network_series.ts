@@ -29,7 +29,7 @@ export function drawBadNetwork(random: Random, setting: SeriesSetting): FaultSer
 }
 
 /** Returns milliseconds: a multiple of one of the actors' timers, or of a short part of the run. */
-function drawJitter(random: Random, setting: SeriesSetting, factors: Range): number {
+export function drawJitter(random: Random, setting: SeriesSetting, factors: Range): number {
   const { profile: { timers, durationMs }, maxDuration } = setting;
   const longest = Math.ceil(durationMs / 8);
   // Even a short run can reach the shortest timer.
@@ -86,7 +86,7 @@ function drawSlowLinks(random: Random, setting: SeriesSetting): FaultSeries[] {
  * Returns a series that calls `draw` with a random duration of up to `longest` milliseconds, and
  * again when that time has passed, until `draw` has returned faults `count` times.
  */
-function oneAfterAnother(
+export function oneAfterAnother(
   random: Random,
   count: number,
   longest: number,

@@ -6,7 +6,12 @@ import type { LinkFault } from "../../runtime/core/faults/api.ts";
 import { checkKeys, checkNumber, COUNT, describeChoices } from "../../validate.ts";
 
 /** Every {@linkcode RandomFaultKind}, in the order in which summaries list them. */
-export const FAULT_KINDS = ["pause", "delay", "loss", "partition", "crash"] as const;
+export const FAULT_KINDS = ["pause", "delay", "loss", "partition", "crash", "clock"] as const;
+
+/** The kinds that `everySeed` injects unless it is given others. */
+export const DEFAULT_FAULT_KINDS: readonly RandomFaultKind[] = FAULT_KINDS.filter((kind) =>
+  kind !== "clock"
+);
 
 /** The `peer` of a `delay` fault that holds the result of a real call instead of messages. */
 export const REAL_PEER = "ctx.real";
@@ -26,12 +31,13 @@ const DURATION = { unit: "a number of milliseconds", from: 1 } as const;
  * - `loss` drops the messages that an actor sends.
  * - `partition` drops the messages to and from an actor.
  * - `crash` crashes a supervised actor. The actor's disk can lose unsynced data.
+ * - `clock` sets the wall clock of an actor's thread ahead or back. Timers are not affected.
  */
-export type RandomFaultKind = "pause" | "delay" | "loss" | "partition" | "crash";
+export type RandomFaultKind = "pause" | "delay" | "loss" | "partition" | "crash" | "clock";
 
 /** The faults that `everySeed` injects. */
 export interface RandomFaults {
-  /** The kinds of fault to inject. Default: all kinds. */
+  /** The kinds of fault to inject. Default: all kinds except `clock`. */
   readonly kinds?: readonly RandomFaultKind[];
   /** Supervised actors, or groups such as `cart/*`, that must not be crashed. Default: none. */
   readonly neverCrash?: readonly string[];
@@ -57,6 +63,13 @@ export interface ScheduledFault {
   readonly both?: boolean;
   /** For a partition, further actors on the side of `who`. Default: none. */
   readonly alongside?: readonly string[];
+  /**
+   * For `delay` and `loss`, the method whose asks and tells are affected. Other messages overtake
+   * them. Default: all messages.
+   */
+  readonly only?: string;
+  /** For `clock`, the offset of the wall clock in milliseconds. A negative value sets it back. */
+  readonly skew?: number;
   /** For `loss`, the fraction of the messages that are dropped, from 0 to 1. Default: 1. */
   readonly share?: number;
   /**
@@ -91,6 +104,8 @@ const FAULT_KEYS = Object.keys(
     peer: 1,
     both: 1,
     alongside: 1,
+    only: 1,
+    skew: 1,
     share: 1,
     jitter: 1,
     for: 1,
@@ -114,7 +129,8 @@ export function resolveRandomFaults(
   const options =
     (faults === true ? {} : Array.isArray(faults) ? { kinds: faults } : faults) as RandomFaults;
   checkKeys(options, ["kinds", "neverCrash", "maxDuration"]);
-  const { kinds = FAULT_KINDS, neverCrash = [], maxDuration = DEFAULT_MAX_DURATION_MS } = options;
+  const { kinds = DEFAULT_FAULT_KINDS, neverCrash = [], maxDuration = DEFAULT_MAX_DURATION_MS } =
+    options;
   if (!Array.isArray(kinds) || kinds.length === 0) {
     throw new InvalidOptionError("faults.kinds", kinds, "an array of at least one fault kind");
   }
@@ -142,6 +158,12 @@ export function checkSchedule(schedule: readonly ScheduledFault[]): void {
       if (Array.isArray(fault[key] ?? [])) continue;
       throw new InvalidOptionError(`${field}.${key}`, fault[key], "an array of actor names");
     }
+    if (typeof (fault.only ?? "") !== "string") {
+      throw new InvalidOptionError(`${field}.only`, fault.only, "the name of a method");
+    }
+    if (fault.do === "clock" && !Number.isFinite(fault.skew)) {
+      throw new InvalidOptionError(`${field}.skew`, fault.skew, "a number of milliseconds");
+    }
     checkNumber(fault.share ?? 1, `${field}.share`, { from: 0, to: 1 });
     checkNumber(fault.jitter ?? 1, `${field}.jitter`, DURATION);
     checkNumber(fault.nth, `${field}.nth`, COUNT);
@@ -157,18 +179,20 @@ function checkKind(kind: RandomFaultKind, field: string): void {
 }
 
 /** Returns the rule that a `delay` or `loss` fault applies to its links. */
-export function toLinkRule({ do: kind, share = 1, jitter }: FaultAction): LinkFault {
-  if (kind === "loss") return { loss: share };
-  return jitter === undefined ? { held: true } : { jitter };
+export function toLinkRule({ do: kind, share = 1, jitter, only }: FaultAction): LinkFault {
+  const selection = only !== undefined && { only: [only] };
+  if (kind === "loss") return { loss: share, ...selection };
+  return { ...(jitter === undefined ? { held: true } : { jitter }), ...selection };
 }
 
 /** Returns a description such as `pause bank for 200 ms`. */
 export function describeScheduledFault(fault: ScheduledFault): string {
-  const { peer = "all other actors", alongside = [], share, jitter } = fault;
+  const { peer = "all other actors", alongside = [], share, jitter, only, skew = 0 } = fault;
   const who = fault.who === EVERY_ACTOR ? "every actor" : [fault.who, ...alongside].join(", ");
+  const what = only === undefined ? "messages" : `calls of ${only}`;
   const messages = fault.both
-    ? `messages between ${who} and ${peer}`
-    : `messages from ${who} to ${peer}`;
+    ? `${what} between ${who} and ${peer}`
+    : `${what} from ${who} to ${peer}`;
   const delayed = jitter === undefined ? messages : `${messages} by up to ${jitter} ms`;
   const action = {
     pause: `pause ${who}`,
@@ -176,6 +200,7 @@ export function describeScheduledFault(fault: ScheduledFault): string {
     loss: `drop ${share === undefined ? "" : `${Math.round(100 * share)}% of the `}${messages}`,
     partition: `partition ${who} from ${peer}`,
     crash: `crash ${who}`,
+    clock: `set the wall clock of ${who} ${skew < 0 ? "back" : "ahead"} by ${Math.abs(skew)} ms`,
   }[fault.do];
   const duration = fault.for === undefined ? "" : ` for ${fault.for} ms`;
   return `${action}${duration}${fault.unsynced === "lost" ? ", losing all unsynced data" : ""}`;

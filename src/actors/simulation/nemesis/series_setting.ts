@@ -19,6 +19,8 @@ export interface SeriesSetting {
   readonly targets: ReadonlyMap<RandomFaultKind, readonly FaultTarget[]>;
   readonly neverCrash: readonly string[];
   readonly maxDuration: number;
+  /** Whether messages may overtake each other. */
+  readonly mayReorder: boolean;
 }
 
 /** Returns the faults that begin just before an event, which occurs at the virtual time `now`. */

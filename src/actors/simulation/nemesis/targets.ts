@@ -4,6 +4,7 @@
 import type { ActorCell } from "../../cell/actor_cell.ts";
 import { type ActorId, kernelId, nodeOf } from "../../ids.ts";
 import { POOL_WORKER_NAMES } from "../../meter.ts";
+import { keyedRandom } from "../../mod.ts";
 import { REGISTRY_NAME } from "../../registry/mod.ts";
 import { SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
 import { hasName } from "../../runtime/core/faults/actor_directory.ts";
@@ -12,6 +13,10 @@ import type { HostedFaults } from "../../runtime/core/faults/system_faults.ts";
 import { MAIN } from "../../runtime/core/kernel.ts";
 import type { SharedResources } from "../shared_resources.ts";
 import type { ThreadLoop } from "../thread_loop.ts";
+import type { ScheduledFault } from "./schedule.ts";
+
+/** How often a fault on a group strikes its most recently active actor instead of a random one. */
+const ACTIVE_MEMBER_SHARE = 0.7;
 
 export interface KnownActor {
   readonly cell: ActorCell;
@@ -152,6 +157,15 @@ export class Targets {
     });
     if (workers.length > 0) return workers;
     return this.#faults.actors().filter((target) => target.up && hasName(target, name));
+  }
+
+  /** Returns the running actor that `fault` strikes, if there is one. */
+  choose({ who, except, before, nth }: ScheduledFault, seed: string): Victim | undefined {
+    const running = this.find(who).filter(({ name }) => !except?.includes(name));
+    if (running.length <= 1) return running[0];
+    // The choice does not depend on the other faults, which shrinking removes.
+    const random = keyedRandom(`${seed}/nemesis member/${before}/${nth}`);
+    return running.at(random.next() < ACTIVE_MEMBER_SHARE ? -1 : random.below(running.length));
   }
 
   /** Returns the actors at the other end of a network fault, which need not be running. */

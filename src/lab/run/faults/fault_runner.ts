@@ -101,6 +101,7 @@ export class FaultRunner implements HeldDown {
       id,
       planned: fault.id,
       at,
+      ...(fault.moment && { moment: fault.moment }),
       verb: fault.verb as FiredFault["verb"],
       peers: [],
       with: {},
