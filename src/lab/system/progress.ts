@@ -40,6 +40,8 @@ interface Client {
   isFinished: boolean;
   answer?: { readonly at: number; readonly refusal?: string };
   succeededAt: number;
+  /** When the latest operation ended, or `Infinity` while one is pending. */
+  idleSince: number;
 }
 
 /** Follows the answers of each client, and keeps a client running until it has what it needs. */
@@ -59,16 +61,25 @@ export class ProgressMonitor {
 
   /** Adds a client of a workload. `server` is the name of its ref. */
   follow(name: string, server: string | undefined): ClientPace {
-    const client: Client = { name, server, isWaiting: false, isFinished: false, succeededAt: -1 };
+    const client: Client = {
+      name,
+      server,
+      isWaiting: false,
+      isFinished: false,
+      succeededAt: -1,
+      idleSince: -1,
+    };
     this.#clients.push(client);
     const { now } = this.#facts;
     return {
       observe(operation) {
         client.isWaiting = true;
+        client.idleSince = Infinity;
         return operation.then(() => {
-          client.succeededAt = now();
+          client.succeededAt = client.idleSince = now();
           Object.assign(client, { isWaiting: false, answer: { at: now() } });
         }, (error) => {
+          client.idleSince = now();
           if (error instanceof Refusal) {
             const refusal = toError(error).message;
             Object.assign(client, { isWaiting: false, answer: { at: now(), refusal } });
@@ -139,7 +150,8 @@ export class ProgressMonitor {
     }
     const unserved = this.#clients.filter((one) => !one.isFinished && !this.#isServed(one));
     const stuck = unserved.filter((client) => this.#findExcuse(client) === undefined);
-    const failure = this.#judgeStuck(stuck, goal);
+    const hasTried = ({ idleSince }: Client): boolean => idleSince > this.#until;
+    const failure = this.#judgeStuck(stuck.filter(hasTried), goal) ?? judgePausing(stuck);
     if (failure !== undefined) return { check, ...failure, message: printable(failure.message) };
     if (this.#isOnlyRefused()) {
       const refused = this.#clients.find(({ answer }) => answer?.refusal !== undefined)!;
@@ -181,6 +193,16 @@ export class ProgressMonitor {
       : "";
     return { verdict: "fail", message: message + advice };
   }
+}
+
+/** A client that has paused for the whole time limit shows nothing of the system. */
+function judgePausing(
+  [client]: readonly Client[],
+): Pick<CheckResult, "verdict" | "message"> | undefined {
+  return client && {
+    verdict: "inconclusive",
+    message: `${client.name} made no call after the faults. Shorten the workload's "pause".`,
+  };
 }
 
 function nameNeed({ needsSuccess }: ProgressGoal): string {

@@ -12,6 +12,7 @@ interface Params {
   readonly stock?: number;
   readonly each?: number;
   readonly timeout?: number;
+  readonly pause?: number;
   /** Whether a client turns to the backup, which refuses, after a failure. */
   readonly retries?: boolean;
   readonly neverCrash?: string[];
@@ -54,13 +55,13 @@ export const options = ({ params }: SystemSetup) => ({
 });
 
 export function work({ registry, workload, params }: SystemRun) {
-  const { each, timeout = 50, retries }: Params = params;
+  const { each, timeout = 50, pause = 20, retries }: Params = params;
   const find = (name: string) => registry.via<{ add(n: number): number }>(name).with({ timeout });
   const add = (n: number) => find("primary").ask.add(n).catch(() => find("backup").ask.add(n));
   return workload<{ add(n: number): number }>({
     clients: [retries ? { name: undefined, ask: { add } } : find("primary")],
     operations: { add: () => [1] },
-    pause: 20,
+    pause,
     ...(each !== undefined && { each }),
   });
 }

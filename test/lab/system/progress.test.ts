@@ -51,6 +51,35 @@ faults: [{ at: 100ms, do: partition, who: clients, for: 60ms }]`);
   assert.match(progressOf(result)!.message, /Shorten its timeout/);
 });
 
+const CUT_CLIENTS = "faults: [{ at: 0ms, do: partition, who: clients }]";
+
+test("a client that goes on does not spend the rest of quiet on another pause", async () => {
+  const schedule = await parse(
+    `until: 10s\nquiet: 4500ms\nparams: { pause: 4000 }\n${CUT_CLIENTS}`,
+    "./fragile.ts",
+  );
+  for (const seed of [1, 2, 3, 4, 5]) {
+    const result = await runSchedule(schedule, { seed, mode: "sim" });
+    assert.equal(result.verdict, "pass", `seed ${seed}`);
+  }
+});
+
+test("a client that pauses for all of quiet makes progress inconclusive", async () => {
+  const text = `until: 60s\nquiet: 100ms\nparams: { pause: 20000 }\n${CUT_CLIENTS}`;
+  const { verdict, message } = progressOf(await runSystem("./fragile.ts", text))!;
+  assert.equal(verdict, "inconclusive");
+  assert.match(message, /^client 1 made no call after the faults/);
+});
+
+test("a module's own check progress replaces the built-in one", async () => {
+  const judge = async (text: string) => {
+    const { checks } = await runSystem("./own_progress.ts", `until: 300ms\nquiet: 400ms\n${text}`);
+    return checks.filter(({ check }) => check === "progress").map(({ verdict }) => verdict);
+  };
+  assert.deepEqual(await judge(HANGS), ["pass"]);
+  assert.deepEqual(await judge("params: { stock: 3 }"), ["fail"]);
+});
+
 test("a refusal is an answer, unless progress has a time limit", async () => {
   assert.equal((await run(REFUSES)).verdict, "pass");
   const limit = "expect: { eventually: { progress: 600ms } }";
