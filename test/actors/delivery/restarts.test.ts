@@ -31,8 +31,8 @@ async function start(options, flags = {}) {
 for (const placement of ["local", "thread"]) {
   describe(`with the placement ${placement}`, () => {
     for (const bad of ["throw", "stop", "hang"]) {
-      it(`a burst of tells that ${bad} counts as one restart, with one backoff`, async () => {
-        const backoff = { min: 1_000, max: 1_000 };
+      it(`a burst of tells that ${bad} counts as one restart, and its backoff does not grow`, async () => {
+        const backoff = { min: 100, max: 30_000, randomFactor: 0 };
         await using t = await start({ placement, backoff, handlerTimeout: 20 });
         for (let i = 0; i < 6; i++) t.tell.add(bad);
         t.tell.add("good");
@@ -40,7 +40,7 @@ for (const placement of ["local", "thread"]) {
         assert.deepEqual(t.handled, ["first", "good"]);
         const restarts = t.list("supervisor.restart");
         assert.deepEqual(restarts.map(({ attempt }) => attempt), [1, 1, 1, 1, 1, 1]);
-        assert.deepEqual(restarts.map(({ delay }) => delay > 0), [true, ...Array(5).fill(false)]);
+        assert.deepEqual(restarts.map(({ delay }) => delay), Array(6).fill(100));
       });
     }
 
