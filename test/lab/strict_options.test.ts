@@ -7,6 +7,7 @@ import {
   parseScenario,
   runMany,
   runSchedule,
+  shrink,
 } from "../../src/lab.ts";
 import { parse } from "./system/support.ts";
 
@@ -16,6 +17,7 @@ test("the functions of the lab reject a missing, unknown or inapplicable option"
   const schedule = await parse("until: 10ms", IDLE);
   const { schedule: cluster } = await parseScenario("scenario: a cluster");
   const range = { seed: 1, runs: 1 };
+  const failure = { schedule, seed: "1", culprit: { check: "work", id: "work" } };
   const calls: [() => Promise<unknown>, RegExp][] = [
     [() => runSchedule(schedule, { mode: "sim" }), /seed/],
     [() => runSchedule(schedule, { seed: 1 }), /mode/],
@@ -33,6 +35,12 @@ test("the functions of the lab reject a missing, unknown or inapplicable option"
     [() => fuzz({ ...range, plan: { scenario: schedule, faults: ["los" as never] } }), /faults/],
     [() => fuzz({ ...range, plan: { scenario: schedule, peers: 3 } }), /peers/],
     [() => fuzzMachines({ ...range, plan: {} as never }), /machines/],
+    [() => shrink({ ...failure, schedule: undefined! }), /readScenario/],
+    [() => shrink({ ...failure, seed: undefined! }), /a number or a string/],
+    [() => shrink({ ...failure, culprit: undefined! }), /culpritOf/],
+    [() => shrink({ ...failure, within: 5 } as never), /"within"/],
+    [() => shrink({ ...failure, budget: { minutes: 1 } as never }), /"minutes" in budget/],
+    [() => shrink({ ...failure, jobs: 0 }), /jobs/],
     [() => parseScenario("scenario: a", { sets: {} } as never), /"sets"/],
     [() => assertScenario("a.yaml", { seeds: 5 } as never), /"seeds"/],
     [() => assertScenario("a.yaml", { faults: ["crash"] }), /fuzz/],

@@ -26,3 +26,18 @@ until: 500ms`);
   assert.deepEqual(culpritOf(await runSchedule(saved, run)), culprit);
   assert.equal((await runSchedule({ ...saved, params: { isFixed: true } }, run)).verdict, "pass");
 });
+
+costly.test("shrink() accepts a saved failure whose place is missing or has moved", async () => {
+  const schedule = await parse(`
+scenario: crashes
+system: ${SYSTEM}
+faults: [{ at: every 200ms, do: crash, who: counter }]
+until: 500ms`);
+  const result = await runSchedule(schedule, { seed: 1, mode: "sim" });
+  const failure = { schedule, fired: result.fired, seed: "1", jobs: 1, budget: { runs: 5 } };
+  for (const id of ["remembers", "forgetful_counter.js:1:1"]) {
+    const small = await shrink({ ...failure, culprit: { check: "remembers", id } });
+    assert.deepEqual(small.culprit, culpritOf(result));
+    assert.equal(small.schedule.faults.length, 1);
+  }
+});
