@@ -4,7 +4,7 @@
 /** The positions in a ledger's memory. */
 const [STATE, BEGUN, SERIAL] = [0, 1, 2];
 
-export const LEDGER_BYTES = 12;
+export const LEDGER_LENGTH = 3;
 
 /** Who answers for the tells that the actor has not begun. */
 export const LedgerState = {

@@ -1,6 +1,6 @@
 // The sender's record of the tells that it has posted to other threads, until they have begun.
 
-import { isClosed, LEDGER_BYTES, LedgerState, TellLedger } from "../cell/tell_ledger.ts";
+import { isClosed, LEDGER_LENGTH, LedgerState, TellLedger } from "../cell/tell_ledger.ts";
 import type { TellEnvelope } from "../codec/envelope.ts";
 import { type ActorId, type NodeId, nodeOf } from "../ids.ts";
 import type { NodeBase } from "./node_base.ts";
@@ -146,8 +146,8 @@ export class SentTells {
     const base = this.#base;
     if (base.isBuiltIn(to)) return undefined;
     if (this.#receivers.size >= this.#evictsAt) this.#evictIdleReceivers();
-    const memory = base.host.allocateShared?.(LEDGER_BYTES) ?? new ArrayBuffer(LEDGER_BYTES);
-    const ledger = new TellLedger(new Int32Array(memory));
+    const memory = base.host.allocateShared?.(LEDGER_LENGTH) ?? new Int32Array(LEDGER_LENGTH);
+    const ledger = new TellLedger(memory);
     ledger.serial = ++this.#lastSerial;
     const receiver: Receiver = { ledger, hasLedger: false, lastIndex: 0, indexes: [], tells: [] };
     this.#receivers.set(to, receiver);
