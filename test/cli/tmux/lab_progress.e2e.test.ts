@@ -40,13 +40,13 @@ test("a burst of console output from a worker reaches the terminal completely", 
     `import { supervisor } from "${MAIN_MODULE}";
     export const root = supervisor({}, []);
     export function work() {
-      for (let i = 0; i < 1000; i++) console.log("called");
+      for (let i = 0; i < 2000; i++) console.log("called");
     }`,
   );
   const readOutput = await terminal.record();
-  await terminal.type(`${TROUPE} run s.yaml --runs 2 --jobs 2 --no-trace`);
-  await terminal.see(/2 runs sim.*\$$/s);
-  await eventually("the recorded summary", async () => (await readOutput()).includes("2 runs sim"));
+  await terminal.type(`${TROUPE} run s.yaml --no-trace`);
+  await terminal.see(/1 run sim.*\$$/s);
+  await eventually("the recorded summary", async () => (await readOutput()).includes("1 run sim"));
   assert.equal((await readOutput()).match(/called/g)?.length, 2000);
 });
 
