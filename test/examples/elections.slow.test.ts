@@ -106,7 +106,8 @@ test("Raft has at most one leader per term under crashes, loss and duplication",
       until: "4s",
     }, seed);
     const leaderOfTerm = new Map<string, string>();
-    for (const { data } of lines.filter(({ data }) => data?.["method"] === "heartbeat")) {
+    const messages = lines.filter(({ kind }) => kind !== "deadletter");
+    for (const { data } of messages.filter(({ data }) => data?.["method"] === "heartbeat")) {
       const [, term, leader] = /heartbeat\((\d+), (\d+)\)/.exec(String(data!["text"]))!;
       assert.equal(leaderOfTerm.get(term!) ?? leader, leader, `seed ${seed}, term ${term}`);
       leaderOfTerm.set(term!, leader!);
