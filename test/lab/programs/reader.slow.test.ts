@@ -29,7 +29,7 @@ interface Node {
 }
 
 const SCHEMA: Node = jsonSchema();
-const TRIGGER_KEYS = ["at", "when", "from", "until"];
+const TRIGGER_KEYS = ["at", "when", "from", "until", "before", "nth"];
 const TEXTS = ["20ms..30ms", "20ms", "1KiB..2KiB", "10%"];
 
 /** The keys without which a fault or an action is a mistake. */
