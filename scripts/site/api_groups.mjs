@@ -27,7 +27,7 @@ const TASKS = /** @type {const} */ ([
   ["Test in a simulation", /^src\/actors\/simulation\//],
   ["Check histories and crash recovery", /^src\/actors\/testing\//],
   ["Write a scenario", /^src\/lab\/(programs|scenario|system)\//],
-  ["Run a scenario", /^src\/lab\/(run|results)\//],
+  ["Run a scenario", /^src\/(lab\/(run|results)|cli\/lab)\//],
   ["Analyze results", /^src\/(lab\/statistics|web)\//],
   ["Fuzz and shrink", /^src\/lab\/(fuzz|shrink|machine_fuzz|mutants)\//],
 ]);
