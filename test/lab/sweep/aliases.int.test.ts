@@ -35,7 +35,7 @@ async function createProject(files: Record<string, object | string>): Promise<Te
   return dir;
 }
 
-test("a snapshot follows #imports and workspace packages, but no installed package", async () => {
+test("a snapshot follows #imports and workspace packages, and an installed package's manifest", async () => {
   await using dir = await createProject({
     "package.json": { type: "module", imports: { "#rule": { import: "./rule.js" } } },
     "rule.js": "// #rule",
@@ -49,6 +49,7 @@ test("a snapshot follows #imports and workspace packages, but no installed packa
   assert.deepEqual(await listImported(dir, []), [
     "// #rule",
     "// workspace",
+    '{"name":"installed","main":"index.js"}',
     'main.ts imports "missing"',
   ]);
 });
