@@ -203,7 +203,7 @@ async function glossary() {
 
 async function invariants() {
   /** @type {{ TOPICS: readonly { name: string, also?: readonly string[], description: string }[] }} */
-  const { TOPICS } = await load("lab/explain/topics");
+  const { TOPICS } = await load("lab/report/explanations");
   /** @type {typeof import("../src/cli/explain/glossary.ts")} */
   const { GLOSSARY_ENTRIES } = await load("cli/explain/glossary");
   const isRule = (/** @type {string} */ id) => /^[IL]\d+$/.test(id);

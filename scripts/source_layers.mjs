@@ -29,6 +29,8 @@ export const LAYERS = [
   ["src/p2p/sharing"],
   ["src/p2p/peer"],
   ["src/p2p/cluster"],
+  ["src/lab/core", "src/lab/election"],
+  ["src/lab/cluster", "src/lab/system"],
   ["src/lab"],
   ["src/web/live"],
   ["src/web/page"],

@@ -5,7 +5,7 @@
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
-import { formatViolation } from "../../src/lab/invariants/mod.ts";
+import { formatViolation } from "../../src/lab/election/invariants/mod.ts";
 import {
   Campaign,
   type CampaignReport,

@@ -3,7 +3,7 @@
 
 import "./environment.ts";
 import process from "node:process";
-import { consoleEcho } from "../lab/run/console_echo.ts";
+import { consoleEcho } from "../lab/core/console_echo.ts";
 import { EXIT } from "./exit_codes.ts";
 import { main } from "./run.ts";
 import { processIo } from "./process_io.ts";

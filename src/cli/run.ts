@@ -7,7 +7,7 @@ import { applyInvocationToText } from "./invocation.ts";
 import { codeOf, errorText, exitCodeOf, hintOf, Interrupted, unwrapSuppressed } from "./errors.ts";
 import { EXIT, STOP_CODES } from "./exit_codes.ts";
 import type { Io, StopReason } from "./io.ts";
-import type { ScenarioError } from "../lab/scenario/problem.ts";
+import type { ScenarioError } from "../lab/core/schedule/problem.ts";
 import { addOptionHint, UnknownOptionError } from "./parser/unknown_option.ts";
 import { makeProgram, wantsJson } from "./program.ts";
 import { errorLine } from "./text/json.ts";

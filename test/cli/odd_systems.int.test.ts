@@ -8,7 +8,7 @@ import { describe, it } from "node:test";
 import { controlFolder } from "../../src/actors/control/sockets.ts";
 import { hintOf } from "../../src/cli/errors.ts";
 import { openLogSource } from "../../src/cli/logs/files.ts";
-import { csvLines } from "../../src/lab/results/csv.ts";
+import { csvLines } from "../../src/lab/summary/csv.ts";
 import { RunFolder } from "../../src/lab/run_folder/mod.ts";
 import { ON_WINDOWS } from "../support/system.ts";
 import { tempDir } from "../support/temp_dir.ts";

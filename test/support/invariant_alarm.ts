@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { SystemEvent } from "../../src/actor.ts";
 import type { ClusterOptions } from "../../src/p2p/cluster/mod.ts";
-import { formatViolation, watchCluster } from "../../src/lab/invariants/mod.ts";
+import { formatViolation, watchCluster } from "../../src/lab/election/invariants/mod.ts";
 
 /** Checks the election's invariants while a test runs a cluster. */
 export class InvariantAlarm {

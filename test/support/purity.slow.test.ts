@@ -72,6 +72,23 @@ describe("scripts/purity.mjs rejects", () => {
     );
   }
 
+  for (
+    const [folder, ...forbidden] of [
+      ["core", "election", "cluster", "system", "run"],
+      ["election", "core", "cluster", "system", "fuzz"],
+      ["cluster", "system", "scenario"],
+      ["system", "cluster", "summary"],
+    ]
+  ) {
+    refuses(
+      `imports from src/lab/${folder} against the layers of the lab`,
+      { [`src/lab/${folder}/up.ts`]: forbidden.map((other) => `import "../${other}/b.ts";`) },
+      forbidden.map((other) =>
+        RegExp(`^src/lab/${folder}/up.ts:.* imports src/lab/${other}/b.ts: .* may not depend`, "m")
+      ),
+    );
+  }
+
   for (const folder of ["cell", "codec", "refs"]) {
     refuses(`imports of node/ from ${folder}/, including types`, {
       [`src/actors/${folder}/up.ts`]: ['export type { B } from "../node/b.ts";'],

@@ -10,7 +10,7 @@ import { integerParser } from "../parser/parse_options.ts";
 import { formatBytes, formatDuration } from "../../actors/util/units.ts";
 import { jsonLine } from "../text/json.ts";
 import type { CliCommand, CommandContext } from "./command.ts";
-import { quantile, sorted } from "../../lab/statistics/descriptive.ts";
+import { quantile, sorted } from "../../lab/core/statistics/descriptive.ts";
 import { pluralize } from "../../actors/util/text.ts";
 
 export const bench: CliCommand = {

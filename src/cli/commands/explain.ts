@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { nearest, printable } from "../../actors/util/text.ts";
 import { EVENTS, resolveEventKind } from "../../p2p/cluster/events/event_table.ts";
-import { explain as topicCalled, type Topic, TOPICS } from "../../lab/explain/topics.ts";
+import { explain as topicCalled, type Topic, TOPICS } from "../../lab/report/explanations.ts";
 import { UsageError } from "../errors.ts";
 import { EXIT, EXIT_CODES } from "../exit_codes.ts";
 import { CODES } from "../explain/codes.ts";

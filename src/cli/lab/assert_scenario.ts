@@ -5,7 +5,7 @@ import { Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { checkBoolean, checkKeys, checkOptions, checkSignal } from "../../actors/validate.ts";
-import type { SystemFuzzKind } from "../../lab/scenario/schedule.ts";
+import type { SystemFuzzKind } from "../../lab/core/schedule/schedule.ts";
 
 /** Options of {@linkcode assertScenario}. */
 export interface AssertScenarioOptions {

@@ -6,7 +6,7 @@ import {
   describeUnknownStat,
   lookUpStat,
   type RecordedUnits,
-} from "../../lab/statistics/mod.ts";
+} from "../../lab/core/statistics/mod.ts";
 import { UsageError } from "../errors.ts";
 
 /** The statistics that a scenario selected, and the measurements that its runs recorded. */

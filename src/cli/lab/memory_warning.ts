@@ -2,9 +2,9 @@
 
 import { machineLimits } from "../../actors/runtime/threads/machine_limits.ts";
 import { formatBytes } from "../../actors/util/units.ts";
-import type { Mode } from "../../lab/results/run_result.ts";
-import type { Problem } from "../../lab/scenario/problem.ts";
-import type { Schedule } from "../../lab/scenario/schedule.ts";
+import type { Mode } from "../../lab/core/results/run_result.ts";
+import type { Problem } from "../../lab/core/schedule/problem.ts";
+import type { Schedule } from "../../lab/core/schedule/schedule.ts";
 
 /**
  * The estimate is rough, and the machine may swap, so the scenario is not rejected.
@@ -17,7 +17,7 @@ export async function warnOfMemory(
   mode: Mode = "sim",
   parallel: number = 1,
 ): Promise<Problem[]> {
-  const { estimateMemory } = await import("../../lab/run/cluster/memory_estimate.ts");
+  const { estimateMemory } = await import("../../lab/cluster/memory_estimate.ts");
   const [needed, available] = [estimateMemory(schedule, mode), machineLimits().memoryBytes];
   if (needed * parallel <= available) return [];
   const remedy = needed <= available

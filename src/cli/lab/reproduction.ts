@@ -2,7 +2,7 @@
 
 import { VERSION } from "../../actors/util/version.ts";
 import type { RunResult } from "../../lab/run/mod.ts";
-import type { Schedule } from "../../lab/scenario/schedule.ts";
+import type { Schedule } from "../../lab/core/schedule/schedule.ts";
 import { VERDICT_LABELS } from "./summary_lines.ts";
 
 export interface SavedSeed {

@@ -6,17 +6,18 @@ import type { Verdict } from "../../lab/run/mod.ts";
 import type { VerdictFile } from "../../lab/run_folder/mod.ts";
 import { isExpectedFailure } from "../../lab/run_folder/overall.ts";
 import type { Schedule } from "../../lab/scenario/mod.ts";
-import type { CheckSummary, Distribution, Summary } from "../../lab/statistics/mod.ts";
+import type { CheckSummary, Summary } from "../../lab/summary/mod.ts";
 import {
   describeEvidence,
   describeUncertainty,
+  type Distribution,
   FAILOVER_PHASES,
   formatEstimate,
   formatValue,
   markLowerBound,
   type StatValue,
-  verdictOfCounts,
-} from "../../lab/statistics/mod.ts";
+} from "../../lab/core/statistics/mod.ts";
+import { verdictOfCounts } from "../../lab/summary/mod.ts";
 import { applyInvocationToLine } from "../invocation.ts";
 import type { Style } from "../io.ts";
 import { displayWidth, padEnd, padStart } from "../text/columns.ts";

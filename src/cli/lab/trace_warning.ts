@@ -4,8 +4,8 @@ import { relative } from "node:path";
 import { printable } from "../../actors/util/text.ts";
 import { formatBytes } from "../../actors/util/units.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
-import type { Mode } from "../../lab/results/run_result.ts";
-import type { Schedule } from "../../lab/scenario/schedule.ts";
+import type { Mode } from "../../lab/core/results/run_result.ts";
+import type { Schedule } from "../../lab/core/schedule/schedule.ts";
 import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
 
 /** A heartbeat and its reply are each sent and received, in four lines of about 200 bytes. */

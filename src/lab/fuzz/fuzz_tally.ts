@@ -1,6 +1,6 @@
 // Decides whether a series of fuzz runs has tested anything.
 
-import type { CheckResult, RunResult } from "../results/run_result.ts";
+import type { CheckResult, RunResult } from "../core/results/run_result.ts";
 
 /** Counts the fuzz runs that injected a fault or had an inconclusive check, and their operations. */
 export class FuzzTally {

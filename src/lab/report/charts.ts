@@ -1,8 +1,8 @@
 // Charts a run: step lines over time, sparklines and stacked bars.
 
 import { largest } from "../../actors/util/largest.ts";
-import { formatLines } from "../results/csv.ts";
-import type { Unit } from "../statistics/mod.ts";
+import { formatLines } from "../summary/csv.ts";
+import type { Unit } from "../core/statistics/mod.ts";
 import { fitAxis } from "./axes.ts";
 import { formatQuantity } from "./display_units.ts";
 import { html, type Markup } from "./html.ts";

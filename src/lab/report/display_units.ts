@@ -1,7 +1,7 @@
 // Chooses the unit in which a report shows a set of values, such as seconds or MiB.
 
 import { largest } from "../../actors/util/largest.ts";
-import { formatValue, type Unit } from "../statistics/mod.ts";
+import { formatValue, type Unit } from "../core/statistics/mod.ts";
 
 interface DisplayUnit {
   /** The kind of quantity, such as `Time`. */

@@ -1,6 +1,12 @@
 // Charts cumulative distributions of samples, to compare settings or groups of peers.
 
-import { atLowerBounds, countSamples, ecdf, type SampleSet, sorted } from "../statistics/mod.ts";
+import {
+  atLowerBounds,
+  countSamples,
+  ecdf,
+  type SampleSet,
+  sorted,
+} from "../core/statistics/mod.ts";
 import { fitAxis, type ScaledAxis } from "./axes.ts";
 import { html, type Markup } from "./html.ts";
 import type { SeriesStyle, StyleOf } from "./palette.ts";

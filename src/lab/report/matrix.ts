@@ -2,19 +2,16 @@
 // Builds a table with notes for the terminal and the HTML report.
 
 import { pluralize } from "../../actors/util/text.ts";
-import type { Verdict } from "../results/run_result.ts";
+import type { Verdict } from "../core/results/run_result.ts";
 import { formatSettings, shortKeys } from "../run_folder/layout.ts";
 import type { Matrix, MatrixRow } from "../run_folder/matrix.ts";
+import { ALPHA, type MatrixRun, runsNeeded, UNRANKED } from "../summary/mod.ts";
 import {
-  ALPHA,
   countSamples,
   describeRunCount,
   describeSampleCount,
-  type MatrixRun,
   NO_INTERVAL_REASONS,
-  runsNeeded,
-  UNRANKED,
-} from "../statistics/mod.ts";
+} from "../core/statistics/mod.ts";
 import {
   describeRunsPerSetting,
   formatCell,

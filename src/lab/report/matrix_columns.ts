@@ -2,13 +2,8 @@
 
 import { pluralize } from "../../actors/util/text.ts";
 import type { Matrix, MatrixRow, SelectedStat } from "../run_folder/matrix.ts";
-import {
-  formatEstimate,
-  formatValue,
-  markLowerBound,
-  type MatrixCell,
-  type Unit,
-} from "../statistics/mod.ts";
+import type { MatrixCell } from "../summary/mod.ts";
+import { formatEstimate, formatValue, markLowerBound, type Unit } from "../core/statistics/mod.ts";
 import { formatQuantity } from "./display_units.ts";
 import { nameStat } from "./titles.ts";
 

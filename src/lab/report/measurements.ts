@@ -2,7 +2,8 @@
 
 import { groupBy } from "../../actors/util/group_by.ts";
 import { pluralize } from "../../actors/util/text.ts";
-import { sampleCsvLines } from "../results/csv.ts";
+import { sampleCsvLines } from "../summary/csv.ts";
+import type { Summary } from "../summary/mod.ts";
 import {
   atLowerBounds,
   describeEvidence,
@@ -15,8 +16,7 @@ import {
   poolSamples,
   splitGroup,
   type StatValue,
-  type Summary,
-} from "../statistics/mod.ts";
+} from "../core/statistics/mod.ts";
 import { fitAxis } from "./axes.ts";
 import { formatQuantity } from "./display_units.ts";
 import { renderDistributionPanel } from "./distribution_charts.ts";

@@ -3,7 +3,7 @@
 import { formatSeconds } from "../../actors/util/units.ts";
 import { largest } from "../../actors/util/largest.ts";
 import { pluralize } from "../../actors/util/text.ts";
-import { formatLines } from "../results/csv.ts";
+import { formatLines } from "../summary/csv.ts";
 import { Drawing } from "./diagram_drawing.ts";
 import { type Excerpt, selectExcerpt } from "./diagram_excerpt.ts";
 import { listSteps } from "./diagram_steps.ts";

@@ -1,7 +1,7 @@
 // Renders a small, self-contained chart as SVG, with its title, axes and legend.
 
 import { largest } from "../../actors/util/largest.ts";
-import { sum } from "../statistics/descriptive.ts";
+import { sum } from "../core/statistics/descriptive.ts";
 import type { Axis, Tick } from "./axes.ts";
 import { html, type HtmlChild, type Markup } from "./html.ts";
 import { COLORS, type SeriesStyle } from "./palette.ts";

@@ -3,8 +3,8 @@
 import { combineRates, type LineRates } from "../../p2p/cluster/faults/lines.ts";
 import type { LabEventMap } from "../../p2p/cluster/events/fault_events.ts";
 import type { TransferStatus } from "../../p2p/peer/reports.ts";
-import type { TraceLine } from "../results/run_result.ts";
-import { sum } from "../statistics/descriptive.ts";
+import type { TraceLine } from "../core/results/run_result.ts";
+import { sum } from "../core/statistics/descriptive.ts";
 
 /** Values with the time from which each applies, in milliseconds since the start of the run. */
 export type Timeline<T> = (readonly [t: number, value: T])[];

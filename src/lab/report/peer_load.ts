@@ -1,8 +1,8 @@
 // Formats the load of a run's peers for the report's table of peers.
 
-import { isSaturated } from "../notes/overload_notes.ts";
-import type { LoadStats, Mode } from "../results/run_result.ts";
-import { formatValue } from "../statistics/mod.ts";
+import { isSaturated } from "../cluster/notes/overload_notes.ts";
+import type { LoadStats, Mode } from "../core/results/run_result.ts";
+import { formatValue } from "../core/statistics/mod.ts";
 import { html, type HtmlChild } from "./html.ts";
 
 /** Returns whether the run has a figure to show. A simulation without a `slow` fault has none. */

@@ -1,6 +1,6 @@
 // The report section with the commands, the scenario and the code that reproduce the runs.
 
-import { seedsText } from "../results/run_result.ts";
+import { seedsText } from "../core/results/run_result.ts";
 import { html, type Markup, section } from "./html.ts";
 import type { ReportInput } from "./report_input.ts";
 import { capitalize } from "./titles.ts";

@@ -1,6 +1,6 @@
 // Reduces the trace of a cluster run to the data that a report shows, in one pass.
 
-import type { RunResult, TraceLine } from "../results/run_result.ts";
+import type { RunResult, TraceLine } from "../core/results/run_result.ts";
 import type { Series } from "./charts.ts";
 import { PeerActivities, type PeerActivity } from "./peer_activity.ts";
 

@@ -1,6 +1,11 @@
 // Renders statistics in a report's tables: an estimate with its interval, and the ranges of samples.
 
-import { distributionOf, markLowerBound, type SampleSet, type Unit } from "../statistics/mod.ts";
+import {
+  distributionOf,
+  markLowerBound,
+  type SampleSet,
+  type Unit,
+} from "../core/statistics/mod.ts";
 import { formatQuantity } from "./display_units.ts";
 import { html, type Markup, table } from "./html.ts";
 

@@ -1,6 +1,6 @@
 // Starts the seeds of one schedule as threads become free, and reports their results in order.
 
-import type { RunResult } from "../results/run_result.ts";
+import type { RunResult } from "../core/results/run_result.ts";
 import type { RunWorker } from "./run_worker.ts";
 import type { RunWorkers, ThreadLease } from "./run_workers.ts";
 

@@ -7,8 +7,8 @@ import { dirname } from "node:path";
 import { finished } from "node:stream/promises";
 import { toError } from "../../actors/mod.ts";
 import { makeFolder } from "../../actors/runtime/threads/disk/make_folder.ts";
-import { lineText, type RunResult, type TraceLine } from "../results/run_result.ts";
-import type { RunOptions } from "./run_schedule.ts";
+import { lineText, type RunResult, type TraceLine } from "../core/results/run_result.ts";
+import type { RunOptions } from "../core/run_options.ts";
 
 /** Trace lines are written in batches, so that a live run makes few system calls. */
 const BATCH_CHARS = 64 * 1024;

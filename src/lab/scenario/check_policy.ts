@@ -2,9 +2,9 @@
 
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { checkUploadSlots } from "../../p2p/peer/policy/module.ts";
-import type { DataPath, Mistake } from "./problem.ts";
+import type { DataPath, Mistake } from "../core/schedule/problem.ts";
 import type { ScenarioFile } from "./scenario_file.ts";
-import type { Schedule } from "./schedule.ts";
+import type { Schedule } from "../core/schedule/schedule.ts";
 import { toComparisonFile, toSchedule } from "./to_schedule.ts";
 
 const NO_FOLDER_MESSAGE = "cluster.policy: a policy is local code, which cannot run in the " +

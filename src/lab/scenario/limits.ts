@@ -2,8 +2,8 @@
 
 import { formatBytes } from "../../actors/util/units.ts";
 import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
-import { type DataPath, formatPath, type Mistake } from "./problem.ts";
-import { readSizes } from "./quantities.ts";
+import { type DataPath, formatPath, type Mistake } from "../core/schedule/problem.ts";
+import { readSizes } from "../core/schedule/quantities.ts";
 import type { ScenarioFile } from "./scenario_file.ts";
 
 /** Maximum number of seeds in a scenario file. `troupe run --runs` has the same limit. */

@@ -4,10 +4,10 @@
  *
  * @module
  */
-export type * from "./schedule.ts";
+export type * from "../core/schedule/schedule.ts";
 export { parseScenario, type ReadOptions, type ReadScenario } from "./parse_scenario.ts";
 export { readScenario } from "./read_scenario.ts";
-export { type Problem, problemLines, ScenarioError } from "./problem.ts";
+export { type Problem, problemLines, ScenarioError } from "../core/schedule/problem.ts";
 export { toSchedule } from "./to_schedule.ts";
 export type { ScenarioFile } from "./scenario_file.ts";
 export { toFile } from "./to_file.ts";

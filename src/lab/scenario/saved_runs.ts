@@ -1,7 +1,7 @@
 // Remembers the `runs` key of a scenario file for the functions that receive only its schedule.
 
 import type { ReadScenario } from "./parse_scenario.ts";
-import type { Schedule } from "./schedule.ts";
+import type { Schedule } from "../core/schedule/schedule.ts";
 
 /** A schedule is stored and compared without the seeds, which do not change what it describes. */
 const settings = new WeakMap<Schedule, ReadScenario["runs"]>();

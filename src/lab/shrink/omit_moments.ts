@@ -1,9 +1,9 @@
 // The last phase of shrinking: replaces the moments of faults with the times at which they occur.
 // Other seeds, or the code after a fix, can lack a moment, and their runs would be inconclusive.
 
-import type { RunResult } from "../results/run_result.ts";
-import { nextOnGrid, previousOnGrid } from "../run/randomness.ts";
-import type { PlannedFault, Schedule } from "../scenario/schedule.ts";
+import type { RunResult } from "../core/results/run_result.ts";
+import { nextOnGrid, previousOnGrid } from "../core/randomness.ts";
+import type { PlannedFault, Schedule } from "../core/schedule/schedule.ts";
 import type { Probe } from "./search.ts";
 import type { FailingCase } from "./search_again.ts";
 

@@ -1,8 +1,8 @@
 // Keeps a shortened run long enough for the checks that are not being shrunk. Otherwise, the shrunk
 // scenario would not pass once the bug is fixed.
 
-import type { RunResult } from "../results/run_result.ts";
-import type { Schedule } from "../scenario/schedule.ts";
+import type { RunResult } from "../core/results/run_result.ts";
+import type { Schedule } from "../core/schedule/schedule.ts";
 import type { Trial } from "./trial.ts";
 
 /** Several seeds, because shrinking would otherwise end at a length that only one seed passes. */

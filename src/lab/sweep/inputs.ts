@@ -3,11 +3,11 @@
 import { basename } from "node:path";
 import { RUNTIME } from "../../actors/runtime/core/platform.ts";
 import { VERSION } from "../../actors/util/version.ts";
-import { formatCheckName } from "../checks/evaluate.ts";
-import type { RunResult } from "../results/run_result.ts";
+import { formatCheckName } from "../core/checks/verdict.ts";
+import type { RunResult } from "../core/results/run_result.ts";
 import type { InputsFile } from "../run_folder/layout.ts";
 import { scheduleForEachRun } from "../run_folder/overall.ts";
-import { listIncludedTerms } from "../statistics/peer_groups.ts";
+import { listIncludedTerms } from "../core/statistics/peer_groups.ts";
 import type { Setting } from "./plan.ts";
 import { hashText } from "./source_file.ts";
 

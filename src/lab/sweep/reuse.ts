@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import type { RunResult } from "../results/run_result.ts";
+import type { RunResult } from "../core/results/run_result.ts";
 import { runSchedule } from "../run/mod.ts";
 import type { RunWorker } from "../run/run_worker.ts";
 import type { RunWorkers } from "../run/run_workers.ts";

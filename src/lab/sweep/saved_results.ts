@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { toError } from "../../actors/mod.ts";
 import { VERSION } from "../../actors/util/version.ts";
-import type { RunResult } from "../results/run_result.ts";
+import type { RunResult } from "../core/results/run_result.ts";
 import { type InputsFile, RUN_FILES } from "../run_folder/layout.ts";
 import { listRuns, type RunFolder } from "../run_folder/read.ts";
 import { describeInputs, explainDifference, isSameResult } from "./inputs.ts";

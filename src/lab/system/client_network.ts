@@ -17,9 +17,9 @@ import type { HostedFaults } from "../../actors/runtime/core/faults/system_fault
 import type { FaultTarget, LinkFault } from "../../actors/runtime/mod.ts";
 import { constant } from "../../actors/simulation/network/latency.ts";
 import { SimulatedLink } from "../../actors/simulation/network/link.ts";
-import type { FiredFault } from "../results/run_result.ts";
-import type { EndFault } from "../run/faults/inject.ts";
-import type { ResolvedFault } from "../run/faults/resolve_fault.ts";
+import type { FiredFault } from "../core/results/run_result.ts";
+import type { EndFault } from "../core/subject.ts";
+import type { ResolvedFault } from "../core/faults/resolve_fault.ts";
 import {
   ALL_CLIENTS,
   type Direction,

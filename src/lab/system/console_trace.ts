@@ -8,9 +8,9 @@ import {
   REAL_CALLER,
   wrapFunction,
 } from "../../actors/testing/virtual/patch.ts";
-import type { RunNotes } from "../notes/run_notes.ts";
-import { consoleEcho } from "../run/console_echo.ts";
-import type { Recorder } from "../run/recorder.ts";
+import type { RunNotes } from "../core/notes/run_notes.ts";
+import { consoleEcho } from "../core/console_echo.ts";
+import type { Recorder } from "../core/recorder.ts";
 
 const METHODS = [
   ...["log", "info", "debug", "warn", "error", "trace", "assert", "dir", "dirxml", "table"],

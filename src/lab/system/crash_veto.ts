@@ -2,7 +2,7 @@
 
 import { toError } from "../../actors/mod.ts";
 import { printable } from "../../actors/util/text.ts";
-import { NoScenarioError } from "../programs/scenario.ts";
+import { NoScenarioError } from "../core/run_options.ts";
 import type { SystemModuleOptions } from "./api.ts";
 
 /** Decides whether a random fault may crash an actor now. */

@@ -2,7 +2,7 @@
 
 import { placeholderId } from "../../actors/refs/name_refs.ts";
 import { printable } from "../../actors/util/text.ts";
-import type { CheckResult, TraceLine } from "../results/run_result.ts";
+import type { CheckResult, TraceLine } from "../core/results/run_result.ts";
 
 /** The start of the receiver's ID in a message to a name that no actor has. */
 const UNREGISTERED = placeholderId("");

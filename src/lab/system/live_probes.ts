@@ -5,7 +5,7 @@ import type { SystemEvent } from "../../actors/mod.ts";
 import { MESSAGE_POSTED, METHODS_LISTED } from "../../actors/runtime/core/posted_messages.ts";
 import { type ActorSystem, clockStart, threadClock } from "../../actors/runtime/mod.ts";
 import type { SystemModuleOptions } from "./api.ts";
-import { LagMeter } from "../run/lag_meter.ts";
+import { LagMeter } from "../core/lag_meter.ts";
 import { LiveMessages, type SentMessage } from "./live_messages.ts";
 
 /** The options of a module that describe only simulated threads and disks. */

@@ -3,7 +3,7 @@
 import { hasName } from "../../actors/runtime/core/faults/actor_directory.ts";
 import type { FaultTarget } from "../../actors/runtime/mod.ts";
 import { printable } from "../../actors/util/text.ts";
-import { suggestAlternatives } from "../scenario/problem.ts";
+import { suggestAlternatives } from "../core/schedule/problem.ts";
 import type { SystemModuleOptions } from "./api.ts";
 
 /** Describes the first name in `neverCrash` that none of the `actors` of a finished run has. */

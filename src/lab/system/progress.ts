@@ -4,8 +4,8 @@
 import { Refusal, toError } from "../../actors/mod.ts";
 import type { ClientPace } from "../../actors/testing/history.ts";
 import { printable } from "../../actors/util/text.ts";
-import type { CheckResult } from "../results/run_result.ts";
-import { PROGRESS } from "../scenario/check_system.ts";
+import type { CheckResult } from "../core/results/run_result.ts";
+import { PROGRESS } from "../core/checks/built_in_checks.ts";
 
 /** The facts about a run on which the check depends. Times are milliseconds since its start. */
 export interface ProgressFacts {

@@ -5,10 +5,10 @@ import { type Injection, MomentWatcher } from "../../actors/simulation/nemesis/m
 import type { ReachedMoment, RunFaults } from "../../actors/simulation/nemesis/profile.ts";
 import type { ScheduledFault } from "../../actors/simulation/nemesis/schedule.ts";
 import type { Targets } from "../../actors/simulation/nemesis/targets.ts";
-import type { FiredFault } from "../results/run_result.ts";
-import type { Experiment } from "../run/experiment.ts";
-import { roundToGrid } from "../run/randomness.ts";
-import type { FaultMoment, PlannedFault } from "../scenario/schedule.ts";
+import type { FiredFault } from "../core/results/run_result.ts";
+import type { Experiment } from "../core/experiment.ts";
+import { roundToGrid } from "../core/randomness.ts";
+import type { FaultMoment, PlannedFault } from "../core/schedule/schedule.ts";
 import type { SystemSubject } from "./system_subject.ts";
 
 /** The random faults of a run. */

@@ -3,11 +3,11 @@ import { test } from "node:test";
 import type { Cluster } from "../../../src/p2p/cluster/mod.ts";
 import { ClusterTraceFormatter } from "../../../src/cli/lab/trace_text.ts";
 import { makeStyle } from "../../../src/cli/io.ts";
-import { createClusterInjector } from "../../../src/lab/run/faults/inject.ts";
-import { FaultRunner } from "../../../src/lab/run/faults/fault_runner.ts";
+import { createClusterInjector } from "../../../src/lab/cluster/faults/inject.ts";
+import { FaultRunner } from "../../../src/lab/core/faults/fault_runner.ts";
 import type { TraceLine } from "../../../src/lab/run/mod.ts";
-import type { Recorder } from "../../../src/lab/run/recorder.ts";
-import { cutsBetween, cutsForShape } from "../../../src/lab/scenario/shapes.ts";
+import type { Recorder } from "../../../src/lab/core/recorder.ts";
+import { cutsBetween, cutsForShape } from "../../../src/lab/core/schedule/shapes.ts";
 import { keyedRandom } from "../../../src/actor.ts";
 
 /** What is told of these lines, without their times. */

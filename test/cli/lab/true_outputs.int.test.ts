@@ -6,7 +6,7 @@ import { basename, join } from "node:path";
 import { test } from "node:test";
 import { moduleUrl } from "../../../src/actor.ts";
 import { findRun, RunFolder } from "../../../src/lab/run_folder/read.ts";
-import { findMetric } from "../../../src/lab/statistics/mod.ts";
+import { findMetric } from "../../../src/lab/core/statistics/mod.ts";
 import { root } from "../../root.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { run } from "../fake_io.ts";

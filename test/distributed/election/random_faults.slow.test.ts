@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import { stepWith } from "../../../src/lab/mutants/mutants.ts";
+import { stepWith } from "../../../src/lab/election/mutants/mutants.ts";
 import { budget } from "../../support/budget.ts";
 import { runRandomFaults } from "./support/random_faults.ts";
 

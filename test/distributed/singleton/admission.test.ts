@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AdmissionCheck, type AdmissionOptions } from "../../../src/lab/model/admission.ts";
+import {
+  AdmissionCheck,
+  type AdmissionOptions,
+} from "../../../src/lab/election/model/admission.ts";
 import { nextAdmissionStep } from "../../../src/distributed/singleton/admission.ts";
 import { budget } from "../../support/budget.ts";
 

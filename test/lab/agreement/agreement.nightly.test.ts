@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { mean, quantile, sorted } from "../../../src/lab/statistics/mod.ts";
-import { type KolmogorovSmirnov, kolmogorovSmirnov } from "../statistics/kolmogorov_smirnov.ts";
+import { mean, quantile, sorted } from "../../../src/lab/core/statistics/mod.ts";
+import { type KolmogorovSmirnov, kolmogorovSmirnov } from "./kolmogorov_smirnov.ts";
 import { liveFailovers } from "./live_failovers.ts";
 import { simulatedFailovers } from "./simulated_failovers.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { scenario } from "../../../src/lab.ts";
-import { openCluster } from "../../../src/lab/run/cluster/cluster_subject.ts";
+import { openCluster } from "../../../src/lab/cluster/cluster_subject.ts";
 import { Dice, type Fault, SLOT_MS, SLOTS } from "./draw.ts";
 import { type Expectation, listDifferences } from "./expectations.ts";
 import { isActive, listFirings } from "./model.ts";

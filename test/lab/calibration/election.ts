@@ -2,7 +2,7 @@
 // The probe asks each peer for its own state, and records the election messages that it receives.
 
 import assert from "node:assert/strict";
-import { openCluster } from "../../../src/lab/run/cluster/cluster_subject.ts";
+import { openCluster } from "../../../src/lab/cluster/cluster_subject.ts";
 import { peer, type PeerStatus } from "../../../src/p2p/peer/mod.ts";
 import { Dice, type Fault } from "./draw.ts";
 import { CLUSTER, toSchedule } from "./observe.ts";

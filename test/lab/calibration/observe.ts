@@ -3,8 +3,8 @@
 import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../../src/actor.ts";
 import { parseScenario, type Schedule } from "../../../src/lab.ts";
-import { type ClusterSubject, openCluster } from "../../../src/lab/run/cluster/cluster_subject.ts";
-import type { Experiment } from "../../../src/lab/run/experiment.ts";
+import { type ClusterSubject, openCluster } from "../../../src/lab/cluster/cluster_subject.ts";
+import type { Experiment } from "../../../src/lab/core/experiment.ts";
 import { openSystem, type SystemSubject } from "../../../src/lab/system/system_subject.ts";
 import { peer } from "../../../src/p2p/peer/mod.ts";
 import { type Fault, SLOT_MS, SLOTS, type Subject, UNTIL_MS } from "./draw.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type Controls, type RunResult, scenario } from "../../../src/lab.ts";
 import { readParams } from "../../../src/lab/programs/params.ts";
 import { nextEvent } from "../../../src/mod.ts";
-import { findMetric } from "../../../src/lab/statistics/mod.ts";
+import { findMetric } from "../../../src/lab/core/statistics/mod.ts";
 
 async function run(body: (c: Controls) => unknown, options = {}): Promise<RunResult> {
   const program = scenario("program", async (c) => {

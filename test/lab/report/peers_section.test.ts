@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { renderReport } from "../../../src/lab/report/mod.ts";
 import { PeerActivities } from "../../../src/lab/report/peer_activity.ts";
-import { play } from "../run/faults/support.ts";
+import { play } from "../core/faults/support.ts";
 import { renderHtml } from "./sample.ts";
 
 // peer-2 leaves before peer-3 arrives, so peer-1 sends everything. peer-3 is too slow to finish.

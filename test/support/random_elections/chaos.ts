@@ -8,7 +8,7 @@ import {
   type PeerId,
   type StepFunction,
 } from "../../../src/distributed/election/mod.ts";
-import type { Violation } from "../../../src/lab/invariants/mod.ts";
+import type { Violation } from "../../../src/lab/election/invariants/mod.ts";
 import {
   CHAOS_MS,
   generateSwarm,
@@ -386,7 +386,7 @@ function besiege(world: ElectionWorld, { rival, turn, until }: SiegePlan): void 
 export interface SeedFailure {
   readonly seed: number;
   /**
-   * ID of the violated rule: a safety invariant from `I1` to `I10` (see src/lab/invariants/), or
+   * ID of the violated rule: a safety invariant from `I1` to `I10` (see src/lab/election/invariants/), or
    * `L1` if the peers did not agree on a tracker in time.
    */
   readonly invariant: string;

@@ -20,7 +20,7 @@ import {
   stepDownAt,
 } from "../../../src/distributed/election/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
-import type { ObservedEvent } from "../../../src/lab/invariants/mod.ts";
+import type { ObservedEvent } from "../../../src/lab/election/invariants/mod.ts";
 
 type Write = Effect & { readonly kind: "persist" };
 

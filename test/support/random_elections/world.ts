@@ -27,7 +27,7 @@ import {
   type ObservedEvent,
   TraceChecker,
   type Violation,
-} from "../../../src/lab/invariants/mod.ts";
+} from "../../../src/lab/election/invariants/mod.ts";
 import {
   type ClockFault,
   deliver,

@@ -4,7 +4,7 @@ import { keyedRandom } from "../../../src/actors/random.ts";
 import { LocalFaultCommands } from "../../../src/cli/faults/fault_commands.ts";
 import { assessVoters, queryPeerStatuses } from "../../../src/cli/faults/voters.ts";
 import { createStatusReader } from "../../../src/cli/live_status.ts";
-import { buildReplay, REPLAY_SEED } from "../../../src/lab/run/faults/replay.ts";
+import { buildReplay, REPLAY_SEED } from "../../../src/lab/run/replay.ts";
 import { runSchedule } from "../../../src/lab/run/mod.ts";
 import { type ClusterPlan, parseScenario, writeYaml } from "../../../src/lab/scenario/mod.ts";
 import { createSimulatedCluster } from "../../../src/p2p/cluster/simulated_cluster.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
-import { lineText } from "../../../src/lab/results/run_result.ts";
+import { lineText } from "../../../src/lab/core/results/run_result.ts";
 import { noBrowser } from "../../support/browser.ts";
 import { otherRuntime } from "../../cli/tmux/other_runtime.ts";
 import { play, saved } from "./played.ts";

@@ -5,7 +5,7 @@ import { InvalidArgumentError, Option } from "commander";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { FaultDescriptions } from "../../../p2p/cluster/events/narrate.ts";
-import { parseDuration } from "../../../lab/scenario/quantities.ts";
+import { parseDuration } from "../../../lab/core/schedule/quantities.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import {

@@ -1,14 +1,13 @@
 // `troupe compare`: tests whether a metric differs significantly between two saved runs.
 
 import { findRun } from "../../../lab/run_folder/read.ts";
+import { compare as compared, type Comparison } from "../../../lab/summary/mod.ts";
 import {
-  compare as compared,
-  type Comparison,
   formatEstimate,
   markLowerBound,
   METRICS,
   MIN_RUNS_FOR_INTERVAL,
-} from "../../../lab/statistics/mod.ts";
+} from "../../../lab/core/statistics/mod.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { parseFractionOption, parseNonEmptyOption } from "../../parser/parse_options.ts";
 import { formatDuration } from "../../../actors/util/units.ts";

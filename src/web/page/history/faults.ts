@@ -3,7 +3,7 @@
 import { verbsWhere } from "../../../p2p/cluster/faults/fault_table.ts";
 import { pairsBetween, partitionedPairs } from "../../../actors/runtime/core/faults/links.ts";
 import type { TraceLine } from "../../../lab/run/mod.ts";
-import type { Cuts } from "../../../lab/scenario/shapes.ts";
+import type { Cuts } from "../../../lab/core/schedule/shapes.ts";
 
 /** A fault's active period in milliseconds. For an instantaneous fault, `to` equals `from`. */
 export interface FaultPeriod {

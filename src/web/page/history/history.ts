@@ -3,7 +3,7 @@
 import { ClusterNarrator } from "../../../p2p/cluster/events/cluster_narrator.ts";
 import type { Narration } from "../../../p2p/cluster/events/narrate.ts";
 import { matchesFields } from "../../../p2p/cluster/events/wait_for_event.ts";
-import { matchesEventKind } from "../../../lab/run/triggers.ts";
+import { matchesEventKind } from "../../../lab/core/triggers.ts";
 import type { TraceLine } from "../../../lab/run/mod.ts";
 import type { PlannedNote } from "../../../lab/scenario/mod.ts";
 import { peerOf } from "../../../p2p/peer/args.ts";

@@ -1,4 +1,4 @@
-// Replaces the live-mode backend of `lab/run/` in the browser, which cannot run a real cluster.
+// Replaces the live-mode backend of `lab/cluster/` in the browser, which cannot run a real cluster.
 
 export function openLiveStage(): Promise<never> {
   return Promise.reject(

@@ -10,7 +10,7 @@ import type {
   TraceEvent,
 } from "../../../../src/distributed/election/mod.ts";
 import type { Voter } from "../../../support/random_elections/voter.ts";
-import type { ObservedEvent } from "../../../../src/lab/invariants/mod.ts";
+import type { ObservedEvent } from "../../../../src/lab/election/invariants/mod.ts";
 import type { Network } from "./network.ts";
 
 /** A broken invariant. */

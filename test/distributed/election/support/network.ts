@@ -12,7 +12,7 @@ import {
 } from "../../../../src/distributed/election/mod.ts";
 import type { Voter } from "../../../support/random_elections/voter.ts";
 import { ElectionWorld } from "../../../support/random_elections/world.ts";
-import type { ObservedEvent } from "../../../../src/lab/invariants/mod.ts";
+import type { ObservedEvent } from "../../../../src/lab/election/invariants/mod.ts";
 import { uniform } from "../../../../src/actors/simulation/network/latency.ts";
 import { Broken, type Judge, makeJudge, type Observer } from "./judge.ts";
 import { seeded } from "./random.ts";

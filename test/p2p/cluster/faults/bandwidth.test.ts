@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { actor, createCluster } from "../../../../src/mod.ts";
 import { runSchedule, type TraceLine } from "../../../../src/lab/run/mod.ts";
-import { concretise } from "../../../../src/lab/run/faults/fired_faults.ts";
+import { concretise } from "../../../../src/lab/core/faults/fired_faults.ts";
 import { parseScenario } from "../../../../src/lab/scenario/mod.ts";
 import { peer as builtInPeer } from "../../../../src/p2p/peer/peer.ts";
 import { createFiles, FOLDER, MIB, OWNER } from "../../../support/crowd.ts";
