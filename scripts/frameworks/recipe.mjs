@@ -1,4 +1,4 @@
-// Runs a recipe of examples/frameworks/README.md in development and in production, on both storages.
+// Runs a recipe of docs/how-to/frameworks.md in development and in production, on both storages.
 import assert from "node:assert/strict";
 import { execSync, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -12,7 +12,7 @@ import { startDatabase } from "../../dist/test/support/databases/databases.js";
 import { eventually } from "../../dist/test/support/eventually.js";
 import { root } from "../files.mjs";
 
-const GUIDE = readFileSync(join(root, "examples/frameworks/README.md"), "utf8");
+const GUIDE = readFileSync(join(root, "docs/how-to/frameworks.md"), "utf8");
 const PATIENCE = { timeoutMs: 120_000, intervalMs: 200 };
 const KEYS = Array.from({ length: 12 }, (_, index) => `key${index}`);
 

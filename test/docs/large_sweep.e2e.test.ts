@@ -12,9 +12,7 @@ import { ROOT } from "./troupe.ts";
 
 const hasParallel = String(spawnSync("parallel", ["--version"]).stdout).startsWith("GNU parallel");
 
-const read = (path: string): Promise<string> => readFile(new URL(path, ROOT), "utf8");
-const page = await read("docs/how-to/run_a_large_sweep.md") +
-  await read("examples/sweep/README.md");
+const page = await readFile(new URL("docs/how-to/run_a_large_sweep.md", ROOT), "utf8");
 const scenario = /^```yaml\n([^]*?)^```$/m.exec(page)![1]!;
 const script = /^exec .*/m.exec(page)![0].replace("npx ", "");
 const [direct, extend, shards, combine] = page.match(/^(npx troupe|parallel|sh) .*/gm)!;
