@@ -1,7 +1,7 @@
 // Runs the scenario files of the manual. None of them may cause a note in its summary.
 
 import assert from "node:assert/strict";
-import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { cp, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -10,16 +10,17 @@ import { tempDir } from "../support/temp_dir.ts";
 import { PAGES } from "./pages.ts";
 import { createSandbox, typeLine } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
-import { tasksOf } from "./tutorial.ts";
+import { readStoreTutorial } from "./tutorial.ts";
 
 const read = (page: string) => readFile(new URL(page, ROOT), "utf8");
 
-/** Saves the files of the supervision tree tutorial, as they are after its last step. */
+/** Saves the files of the replicated store, as they are after its tutorial's last step. */
 async function saveTutorial(folder: string): Promise<void> {
   await mkdir(join(folder, "node_modules"));
   await symlink(fileURLToPath(ROOT), join(folder, "node_modules", "troupe"), "junction");
   await writeFile(join(folder, "package.json"), '{ "type": "module" }');
-  for (const task of tasksOf(await read("examples/replicated_store/README.md"))) {
+  await cp(new URL("examples/replicated_store", ROOT), folder, { recursive: true });
+  for (const task of await readStoreTutorial()) {
     if ("file" in task) await writeFile(join(folder, task.file), task.text);
   }
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -7,9 +7,7 @@ import { NEEDS_BASH } from "../support/system.ts";
 import { tempDir } from "../support/temp_dir.ts";
 import { createSandbox, typeLine } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
-import { missingFrom, tasksOf } from "./tutorial.ts";
-
-const PAGE = new URL("examples/replicated_store/README.md", ROOT);
+import { missingFrom, readStoreTutorial } from "./tutorial.ts";
 
 /** Uses fewer seeds, and keeps a loaded machine from cutting the shrinking short. */
 function adapt(command: string): string {
@@ -25,8 +23,8 @@ test("the supervision tree tutorial finds, shrinks and fixes its bug", {
   await mkdir(join(dir.path, "node_modules"));
   await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
   await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
-  const tasks = tasksOf(await readFile(PAGE, "utf8"));
-  assert.equal(tasks.length, 13);
+  const tasks = await readStoreTutorial();
+  assert.equal(tasks.length, 11);
   for (const task of tasks) {
     if ("file" in task) {
       await writeFile(join(dir.path, task.file), task.text);

@@ -1,3 +1,6 @@
+import { readFile } from "node:fs/promises";
+import { ROOT } from "./troupe.ts";
+
 /** A command in a page, with its expected output. */
 export interface Shown {
   readonly command: string;
@@ -17,10 +20,11 @@ const BLOCKS =
 /**
  * Returns the steps of a page. A block whose first comment names a file is saved, and an `sh` block
  * is run. `exit=1` after `sh` states the exit code, and a following `text` block states the output.
- * A `diff` block changes the saved file that contains its old lines.
+ * A `diff` block changes the saved file that contains its old lines. `given` has the files that
+ * the reader has before the first step.
  */
-export function tasksOf(text: string): Task[] {
-  const files = new Map<string, string>();
+export function tasksOf(text: string, given: Record<string, string> = {}): Task[] {
+  const files = new Map(Object.entries(given));
   return [...text.matchAll(BLOCKS)].flatMap(
     ([, kind, exit = "0", body = "", shown = ""]): Task[] => {
       const prints = shown.split("\n").filter((line) => line !== "" && line !== "...");
@@ -33,6 +37,13 @@ export function tasksOf(text: string): Task[] {
       return [{ file, text }];
     },
   );
+}
+
+/** Returns the steps of the tutorial in examples/replicated_store. */
+export async function readStoreTutorial(): Promise<Task[]> {
+  const read = (name: string) =>
+    readFile(new URL(`examples/replicated_store/${name}`, ROOT), "utf8");
+  return tasksOf(await read("README.md"), { "store.js": await read("store.js") });
 }
 
 function applyDiff(files: ReadonlyMap<string, string>, diff: string): [file: string, text: string] {

@@ -1,22 +1,13 @@
 import { simulate } from "../../src/testing.ts";
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import ts from "typescript";
-import { moduleUrl, Refusal, sqliteStorage, supervisor } from "../../src/mod.ts";
-import { programsOf } from "./programs.ts";
-import { ROOT } from "./troupe.ts";
+import { createCrawl, createHostQueue } from "../../examples/queues/crawls.ts";
+import { keyed, Refusal, sqliteStorage, supervisor } from "../../src/mod.ts";
 
-async function importRecipe() {
-  const page = await readFile(new URL("examples/queues/README.md", ROOT), "utf8");
-  const [source] = programsOf("", page).flatMap(({ files }) => files.get("crawls.ts") ?? []);
-  const code = ts.transpile(source, { target: ts.ScriptTarget.ES2022 })
-    .replace('"troupe"', JSON.stringify(moduleUrl("../../src/mod.ts", import.meta.url)));
-  return await import(`data:text/javascript,${encodeURIComponent(code)}`);
-}
-
-test("the manual's crawler accepts only the URLs whose results it can store", async (t) => {
-  const { hosts, crawls } = (await importRecipe()).createCrawls(sqliteStorage(":memory:"));
+test("the crawler accepts only the URLs whose results it can store", async (t) => {
+  const storage = sqliteStorage(":memory:");
+  const hosts = createHostQueue(storage);
+  const crawls = keyed({ name: "crawl", start: createCrawl(hosts), storage });
   const original = globalThis.fetch;
   t.after(() => void (globalThis.fetch = original));
   globalThis.fetch = () => Promise.resolve({ status: 204 });
