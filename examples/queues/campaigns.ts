@@ -9,7 +9,10 @@ import {
   Refusal,
 } from "../../src/mod.ts";
 
-/** Calls `refuse()` if the provider rejects the address permanently. */
+/**
+ * Sends one email, with the attempt's `signal` and `idempotencyKey`. It calls `refuse()` if the
+ * provider rejects the address permanently.
+ */
 export type SendMail = (campaign: string, to: string, attempt: JobAttempt) => Promise<void>;
 
 export interface Campaign {
