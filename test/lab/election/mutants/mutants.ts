@@ -6,8 +6,9 @@ export interface Mutant {
   /** File of src/distributed/election, the text there (however it is indented), and what it becomes. */
   readonly changes: readonly (readonly [file: string, from: string, to: string])[];
   /**
-   * Bounds in which the model checker finds it; test/lab/election/model/ or `nightly` prove the election
-   * itself in them, or in wider ones. Undefined: it takes time or luck, and random runs find it.
+   * Bounds in which the model checker finds it; test/lab/election/model/ or `nightly` prove the
+   * election itself in them, or in wider ones. Undefined: it takes time or luck, and random runs
+   * find it.
    */
   readonly model?: VerifyOptions;
   /** The first seed that is tried, where it takes thousands. */
