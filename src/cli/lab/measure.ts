@@ -2,11 +2,11 @@
 
 import type { Schedule } from "../../lab/scenario/mod.ts";
 import {
-  describeUnknownGroup,
   describeUnknownStat,
   lookUpStat,
   type RecordedUnits,
 } from "../../lab/core/statistics/mod.ts";
+import { describeUnknownGroup } from "../../lab/cluster/peer_groups.ts";
 import { UsageError } from "../errors.ts";
 
 /** The statistics that a scenario selected, and the measurements that its runs recorded. */

@@ -30,11 +30,12 @@ import type { EndFault, FaultInjector, Findings, HeldDown, Subject } from "../co
 import { UserSamples } from "../core/user_samples.ts";
 import { ViolationMonitor } from "./violation_monitor.ts";
 import { Workload } from "./workload.ts";
-import { inOrder, type RunResult } from "../core/results/run_result.ts";
+import { inOrder } from "../core/results/run_result.ts";
 import { findOverloadNotes } from "./notes/overload_notes.ts";
 import { findMissingTracker } from "./notes/tracker_notes.ts";
 import { findSearchNotes } from "./notes/search_notes.ts";
 import { findMissingQuorum } from "./cluster_outages.ts";
+import { findFaultNotes } from "./notes/fault_notes.ts";
 
 /** The time to wait for the first tracker. If none is elected, the run begins anyway. */
 const WARM_UP_MS = 5_000;
@@ -297,12 +298,16 @@ export class ClusterSubject implements Subject {
       ...checkWorkFired(schedule.work.filter(({ id }) => !this.workload.targets.has(id))),
     );
     const stalledMs = this.#lagMeter?.stalledMs ?? 0;
-    const findNotes = (result: RunResult) => [
-      ...findOverloadNotes(result, journal, stalledMs),
-      ...findMissingTracker(result, findMissingQuorum(inOrder(journal), schedule.cluster)),
-      ...findSearchNotes(stats),
-    ];
-    return { checks, stats, findNotes };
+    return {
+      checks,
+      stats,
+      findFaultNotes: (fault, result) => findFaultNotes(fault, { schedule, result }),
+      findNotes: (result) => [
+        ...findOverloadNotes(result, journal, stalledMs),
+        ...findMissingTracker(result, findMissingQuorum(inOrder(journal), schedule.cluster)),
+        ...findSearchNotes(stats),
+      ],
+    };
   }
 
   /** Returns the file data that each peer has received so far, by peer ID. */

@@ -226,7 +226,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
    */
   toResult(
     schedule: Schedule,
-    { checks, stats, idleFaults, isCutShort, findNotes }: Findings,
+    { checks, stats, idleFaults, isCutShort, findFaultNotes, findNotes }: Findings,
     realStartTime: number,
     programChecks: readonly CheckResult[] = [],
   ): RunResult {
@@ -246,10 +246,12 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       ms: this.end().at,
       tookMs: performance.now() - realStartTime,
     };
-    for (const fault of fired) {
-      for (const note of findOutcomeNotes(fault, { schedule, result, starts: this.#starts })) {
-        this.notes.add(fault.planned, fault.verb, note);
-      }
+    for (const fault of fired.filter(({ failed }) => failed === undefined)) {
+      const found = [
+        ...findOutcomeNotes(fault, { result, starts: this.#starts }),
+        ...findFaultNotes?.(fault, result) ?? [],
+      ];
+      for (const note of found) this.notes.add(fault.planned, fault.verb, note);
     }
     for (const note of findNotes?.(result) ?? []) this.notes.addAboutRun(note);
     const notes = this.notes.all;

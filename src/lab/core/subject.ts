@@ -2,7 +2,7 @@
 
 import type { Random, SystemEvent } from "../../actors/mod.ts";
 import type { ClusterTime, FaultVerb, Undo } from "../../p2p/cluster/mod.ts";
-import type { CheckResult, RunResult, RunStats } from "./results/run_result.ts";
+import type { CheckResult, FiredFault, RunResult, RunStats } from "./results/run_result.ts";
 import type { PlannedFault, Schedule } from "./schedule/schedule.ts";
 import type { Experiment } from "./experiment.ts";
 import type { ResolvedFault } from "./faults/resolve_fault.ts";
@@ -29,6 +29,8 @@ export interface Findings {
   readonly idleFaults?: readonly string[];
   /** Whether a violated invariant ended the run, so that its later faults could not fire. */
   readonly isCutShort?: boolean;
+  /** Returns the subject's own notes about an injected fault. */
+  readonly findFaultNotes?: (fault: FiredFault, result: RunResult) => Iterable<NoteDraft>;
   /** Returns the notes about the whole run, which depend on its result. */
   readonly findNotes?: (result: RunResult) => readonly NoteDraft[];
 }

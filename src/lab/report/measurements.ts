@@ -8,7 +8,6 @@ import {
   atLowerBounds,
   describeEvidence,
   describeUncertainty,
-  FAILOVER,
   listRecorded,
   lookUpStat,
   markLowerBound,
@@ -27,6 +26,8 @@ import { PANEL_PLOT } from "./panel.ts";
 import type { ReportInput } from "./report_input.ts";
 import { capitalize, nameGroup, nameMetric, nameStat } from "./titles.ts";
 import { renderRanges } from "./value_tables.ts";
+import { listSamples } from "../summary/read_samples.ts";
+import { isFailoverTotal } from "../core/statistics/metrics.ts";
 
 const DEFAULT_STATS = ["download.time.mean", "download.time.max", "failover.p50", "failover.max"];
 
@@ -43,7 +44,9 @@ export function listKeyFigures(
   const stats = [...schedule.checks.flatMap(({ stat }) => stat ?? []), ...DEFAULT_STATS]
     .flatMap((name) => lookUpStat(name, recorded) ?? []);
   const distinct = new Map(stats.map((stat) => [stat.name, stat]));
-  return [...distinct.values()].map((stat) => measureStat(stat, results)).filter(({ n }) => n > 0);
+  return [...distinct.values()].map((stat) =>
+    measureStat(stat, listSamples(results, stat.metric.name))
+  ).filter(({ n }) => n > 0);
 }
 
 export function renderKeyFigures(figures: readonly StatValue[], runs: number): Markup | false {
@@ -75,12 +78,12 @@ export function renderDistributionsSection(
   const isSystem = schedule.system !== undefined;
   const recorded = listRecorded(results);
   const all = figures.flatMap(({ stat }) => lookUpStat(stat, recorded)?.metric ?? [])
-    .filter(({ samples }) => samples !== FAILOVER.samples);
+    .filter(({ name }) => !isFailoverTotal(name));
   const metrics = [...new Map(all.map((metric) => [metric.name, metric])).values()];
   const byBase = groupBy(metrics, ({ name }) => splitGroup(name).base);
   const charts = [...byBase].flatMap(([base, shared]) => {
-    const sets = shared.map(({ name, samples }) => ({
-      ...poolSamples(results.map(samples)),
+    const sets = shared.map(({ name }) => ({
+      ...poolSamples(listSamples(results, name)),
       name: isSystem ? "all samples" : nameGroup(splitGroup(name).group),
     }));
     return renderDistributionPanel(sets, {
@@ -92,10 +95,10 @@ export function renderDistributionsSection(
     });
   });
   if (charts.length === 0) return false;
-  const ranges = renderRanges(metrics.map(({ name, unit, samples }) => ({
+  const ranges = renderRanges(metrics.map(({ name, unit }) => ({
     name: capitalize(nameMetric(name)),
     unit,
-    samples: poolSamples(results.map(samples)),
+    samples: poolSamples(listSamples(results, name)),
   })));
   return section("distributions", "Distributions", renderFigureRow(charts, ranges));
 }

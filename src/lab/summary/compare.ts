@@ -10,6 +10,7 @@ import { type Evidence, meanEvidence } from "../core/statistics/evidence.ts";
 import { MIN_RUNS_FOR_INTERVAL } from "../core/statistics/intervals.ts";
 import type { Interval } from "../core/statistics/mean_estimate.ts";
 import { atLowerBounds, findMetric, listRecorded } from "../core/statistics/metrics.ts";
+import { listSamples, readSamples } from "./read_samples.ts";
 
 /** Options of {@linkcode compare}. */
 export interface CompareOptions {
@@ -90,8 +91,8 @@ export function compare(
     );
   }
   const metric = findMetric(name, listRecorded([...a, ...b]));
-  const all = distributionOf(a.map(metric.samples), metric.unit);
-  const others = distributionOf(b.map(metric.samples), metric.unit);
+  const all = distributionOf(listSamples(a, name), metric.unit);
+  const others = distributionOf(listSamples(b, name), metric.unit);
   if (all === undefined || others === undefined) {
     const where = all === undefined ? "the first" : "the second";
     throw new InvalidOptionError(
@@ -102,7 +103,7 @@ export function compare(
   }
   const evidenceOf = (results: readonly RunResult[]): Evidence =>
     meanEvidence(
-      results.map((run) => ({ seed: run.seed, samples: atLowerBounds(metric.samples(run)) })),
+      results.map((run) => ({ seed: run.seed, samples: atLowerBounds(readSamples(run, name)) })),
       metric.unit,
     );
   const difference = new Difference(evidenceOf(a), evidenceOf(b));

@@ -1,7 +1,8 @@
 // Exports the failovers or the samples of runs as CSV, for spreadsheets and statistics programs.
 
-import { atLowerBounds, FAILOVER, findMetric, type Metric } from "../core/statistics/mod.ts";
+import { atLowerBounds, type Metric } from "../core/statistics/mod.ts";
 import type { RunResult } from "../core/results/run_result.ts";
+import { readSamples } from "./read_samples.ts";
 
 type Cell = string | number | boolean;
 
@@ -45,8 +46,8 @@ export function csvLines(
   const rows = results.flatMap((result) => {
     const { name, seed, mode, verdict, stats } = result;
     const epochs = stats.system === undefined ? stats.epochs : "";
-    const spurious = findMetric("spurious").samples(result);
-    const unavailable = findMetric("unavailable").samples(result);
+    const spurious = readSamples(result, "spurious");
+    const unavailable = readSamples(result, "unavailable");
     const totals = [spurious, unavailable].map((samples) => atLowerBounds(samples)[0] ?? "");
     const bounds = unavailable.unfinished.length > 0 ? ["unavailableMs"] : [];
     const toRow = (failover: FailoverCells, lowerBounds: readonly string[]): Cell[] => [
@@ -55,7 +56,7 @@ export function csvLines(
       ...Object.values(settings),
       lowerBounds.join(" "),
     ];
-    const { unfinished } = FAILOVER.samples(result);
+    const { unfinished } = readSamples(result, "failover");
     const failovers = [
       ...listFailovers(result).map((failover) => toRow(failover, bounds)),
       ...unfinished.map((allMs) => toRow({ allMs }, [...bounds, "allMs"])),
@@ -71,7 +72,9 @@ type FailoverCells = Partial<Record<(typeof FAILOVER_COLUMNS)[number], Cell>>;
 /** For a user's system, only the total time of a failover is known. */
 function listFailovers(result: RunResult): FailoverCells[] {
   const { system, failovers } = result.stats;
-  if (system !== undefined) return FAILOVER.samples(result).values.map((allMs) => ({ allMs }));
+  if (system !== undefined) {
+    return readSamples(result, "failover").values.map((allMs) => ({ allMs }));
+  }
   return failovers.map((one) => ({
     atMs: one.at,
     lost: one.lost,
@@ -102,8 +105,8 @@ export function sampleCsvLines(
   settings: Readonly<Record<string, string>> = {},
 ): string[] {
   const rows = results.flatMap((result) =>
-    metrics.flatMap(({ name, unit, samples }) => {
-      const { values, unfinished, peers } = samples(result);
+    metrics.flatMap(({ name, unit }) => {
+      const { values, unfinished, peers } = readSamples(result, name);
       return [...values, ...unfinished].map((value, i) => [
         result.name,
         result.seed,

@@ -11,8 +11,6 @@ import {
   atLowerBounds,
   atUpperBounds,
   countSamples,
-  FAILOVER,
-  findMetric,
   poolSamples,
   type SampleSet,
   type Unit,
@@ -25,6 +23,7 @@ import {
   parseStat,
   type Stat,
 } from "../core/statistics/stat.ts";
+import { listSamples, readSamples } from "./read_samples.ts";
 
 /**
  * One cell of the table that compares combinations of settings. It holds a metric's value, and
@@ -97,11 +96,15 @@ interface Column {
 }
 
 function statColumn(stat: Stat): Column {
-  const { samples, unit } = stat.metric;
+  const { name, unit } = stat.metric;
+  const samples = (run: MatrixRun): SampleSet => readSamples(run, name);
   return {
     samples,
     measure(runs) {
-      const { value, lowerBound, ci, noInterval, unfinished } = measureStat(stat, runs);
+      const { value, lowerBound, ci, noInterval, unfinished } = measureStat(
+        stat,
+        runs.map(samples),
+      );
       const figure = {
         value: value!,
         ...(lowerBound && { lowerBound }),
@@ -124,8 +127,7 @@ function statColumn(stat: Stat): Column {
  * describes only that duration, so it is exact even if the total would have grown afterward.
  */
 function rateColumn(name: string, unit: Unit, perMs: number): Column {
-  const metric = findMetric(name);
-  const valuesOf = (run: MatrixRun): number[] => atLowerBounds(metric.samples(run));
+  const valuesOf = (run: MatrixRun): number[] => atLowerBounds(readSamples(run, name));
   return {
     samples: (run) => ({ values: valuesOf(run), unfinished: [] }),
     measure(runs) {
@@ -160,7 +162,7 @@ export function computeMatrixFigures(
   const selected = measure.map((stat) => computeColumn(settings, statColumn(stat)));
   return settings.map((runs, i) => ({
     runs: runs.length,
-    failovers: countSamples(poolSamples(runs.map(FAILOVER.samples))),
+    failovers: countSamples(poolSamples(listSamples(runs, "failover"))),
     median: median[i]!,
     p90: p90[i]!,
     needless: needless[i]!,

@@ -18,15 +18,14 @@ import { mean } from "../core/statistics/descriptive.ts";
 import { type Distribution, distributionOf } from "../core/statistics/distribution.ts";
 import {
   atLowerBounds,
-  FAILOVER,
   FAILOVER_PHASES,
   type FailoverPart,
-  findMetric,
   listRecorded,
 } from "../core/statistics/metrics.ts";
 import { lookUpStat, measureStat, type StatValue } from "../core/statistics/stat.ts";
 import { collectNotes } from "./summary_notes.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
+import { listSamples, readSamples } from "./read_samples.ts";
 
 /** The results of one check across all runs. */
 export interface CheckSummary {
@@ -160,7 +159,7 @@ export function summarise(
   if (first === undefined) throw new InvalidOptionError("results", results, "at least one run");
   const failovers = results.flatMap(({ stats }) => stats.failovers);
   const distribution = (name: string): Distribution | undefined =>
-    distributionOf(results.map(findMetric(name).samples), "ms");
+    distributionOf(listSamples(results, name), "ms");
   const ofFinished = (part: FailoverPart): Distribution | undefined =>
     distributionOf(
       results.map(({ stats }) => ({
@@ -226,7 +225,7 @@ function measureAll(measure: readonly string[], results: readonly RunResult[]): 
     const stat = lookUpStat(name, recorded);
     return stat === undefined
       ? { stat: name, unit: "count", n: 0, sampledRuns: 0, unfinished: 0 }
-      : measureStat(stat, results);
+      : measureStat(stat, listSamples(results, stat.metric.name));
   });
 }
 
@@ -286,7 +285,7 @@ export function findWorstSeed(results: readonly RunResult[]): string | undefined
 function findSlowestSeed(results: readonly RunResult[]): string | undefined {
   let worst: { readonly seed: string; readonly all: number } | undefined;
   for (const result of results) {
-    for (const all of atLowerBounds(FAILOVER.samples(result))) {
+    for (const all of atLowerBounds(readSamples(result, "failover"))) {
       if (all > (worst?.all ?? -1)) worst = { seed: result.seed, all };
     }
   }

@@ -7,7 +7,7 @@ import { formatCheckName } from "../core/checks/verdict.ts";
 import type { RunResult } from "../core/results/run_result.ts";
 import type { InputsFile } from "../run_folder/layout.ts";
 import { scheduleForEachRun } from "../run_folder/overall.ts";
-import { listIncludedTerms } from "../core/statistics/peer_groups.ts";
+import { listIncludedTerms } from "../cluster/peer_groups.ts";
 import type { Setting } from "./plan.ts";
 import { hashText } from "./source_file.ts";
 

@@ -6,10 +6,10 @@ import { basename, join } from "node:path";
 import { test } from "node:test";
 import { moduleUrl } from "../../../src/actor.ts";
 import { findRun, RunFolder } from "../../../src/lab/run_folder/read.ts";
-import { findMetric } from "../../../src/lab/core/statistics/mod.ts";
 import { root } from "../../root.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { run } from "../fake_io.ts";
+import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 
 const LAB = moduleUrl("../../../src/lab.ts", import.meta.url);
 const ACTORS = moduleUrl("../../../src/actor.ts", import.meta.url);
@@ -100,7 +100,7 @@ test("a run in the form of 0.11.0 opens with its verdict, its caveats and true t
   const [read] = await folder.results();
   assert.deepEqual([read!.verdict, read!.checks[0]!.caveat], ["pass", "at the end"]);
   assert.deepEqual(read!.stats.downloads, { done: 1, failed: 1, running: 2, bytes: 9 });
-  assert.deepEqual(findMetric("downloads.failed").samples(read!), { values: [], unfinished: [1] });
+  assert.deepEqual(readSamples(read!, "downloads.failed"), { values: [], unfinished: [1] });
   assert.deepEqual(await folder.summary(), { v: 1, verdict: "pass", checks: [], system: {} });
 });
 

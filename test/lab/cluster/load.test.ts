@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type RunResult, runSchedule, scenario } from "../../../src/lab.ts";
 import { findOverloadNotes } from "../../../src/lab/cluster/notes/overload_notes.ts";
-import { findMetric } from "../../../src/lab/core/statistics/mod.ts";
 import { play } from "../core/faults/support.ts";
+import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 
 const TRIO = "cluster: { peers: 3, tracker: 1 }";
 const PATIENT = "cluster: { peers: 2, tracker: 1, timers: { heartbeat: 5s, timeout: 60s..70s } }";
 const SEARCHES = "work: [{ at: every 100ms, from: 100ms, until: 1s, do: search, who: 2 }]";
 
-const samplesOf = (name: string, result: RunResult) => findMetric(name).samples(result);
+const samplesOf = (name: string, result: RunResult) => readSamples(result, name);
 const listNotes = ({ notes = [] }: RunResult) => notes.map(({ message }) => message).join("\n");
 
 test("the wait excludes latency, link delays and pauses", async () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario, runSchedule, writeYaml } from "../../../src/lab.ts";
-import { findMetric } from "../../../src/lab/core/statistics/mod.ts";
 import { costly } from "../../support/costly.ts";
+import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 
 async function run(cluster: string, fault: string, seed: number) {
   const text = `scenario: s\ncluster: ${cluster}\nfaults: [${fault}]\nuntil: 3s`;
@@ -60,7 +60,7 @@ for (
   costly.testIf(strategy !== "rest_for_one")(title, async () => {
     const cluster = `{ peers: 3, supervisor: { strategy: ${strategy} } }`;
     const stats = await run(cluster, "{ at: 200ms, do: crash, who: 2 }", 1);
-    assert.deepEqual(findMetric("peer:restarts").samples({ stats }).values, restarts);
-    assert.deepEqual(findMetric("peer:restarts(3)").samples({ stats }).values, [restarts[2]]);
+    assert.deepEqual(readSamples({ stats }, "peer:restarts").values, restarts);
+    assert.deepEqual(readSamples({ stats }, "peer:restarts(3)").values, [restarts[2]]);
   });
 }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type Controls, type RunResult, scenario } from "../../../src/lab.ts";
 import { readParams } from "../../../src/lab/programs/params.ts";
 import { nextEvent } from "../../../src/mod.ts";
-import { findMetric } from "../../../src/lab/core/statistics/mod.ts";
+import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 
 async function run(body: (c: Controls) => unknown, options = {}): Promise<RunResult> {
   const program = scenario("program", async (c) => {
@@ -28,7 +28,7 @@ test("a program's own searches count once each, like those of its actions", asyn
   });
   assert.equal(result.verdict, "pass", JSON.stringify(result.checks));
   assert.equal(result.stats.samples!["search.time"].values.length, 2);
-  assert.deepEqual(findMetric("searches:failed(2)").samples(result).values, [0]);
+  assert.deepEqual(readSamples(result, "searches:failed(2)").values, [0]);
 });
 
 test("await c.do() fails the run, and names c.until.done()", async () => {

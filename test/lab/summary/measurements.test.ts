@@ -7,9 +7,10 @@ import { readThreshold } from "../../../src/lab/core/schedule/thresholds.ts";
 import { compare, computeMatrixFigures, summarise } from "../../../src/lab/summary/mod.ts";
 import { findMetric, listRecorded, METRICS } from "../../../src/lab/core/statistics/mod.ts";
 import { failover, result, systemResult, timedResult } from "./results.ts";
+import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 
 const judge = (runs: RunResult[], stat: string, threshold: string) =>
-  evaluateStatistic(runs, { check: "stat", stat, ...readThreshold(stat, threshold)! });
+  evaluateStatistic(runs, { check: "stat", stat, ...readThreshold(stat, threshold)! }, readSamples);
 
 const count = (...values: number[]): Samples => ({ unit: "count", values, unfinished: [] });
 
@@ -25,11 +26,11 @@ describe("a figure that was not measured", () => {
   const system = systemResult(1, {});
 
   it("has no samples", () => {
-    for (const { name, samples } of [...METRICS, findMetric("messages.vote")]) {
-      assert.deepEqual(samples(system), { values: [], unfinished: [] }, name);
+    for (const { name } of [...METRICS, findMetric("messages.vote")]) {
+      assert.deepEqual(readSamples(system, name), { values: [], unfinished: [] }, name);
     }
     const uncounted = result(1, [], { stats: { messages: {} } });
-    assert.deepEqual(findMetric("messages").samples(uncounted).values, []);
+    assert.deepEqual(readSamples(uncounted, "messages").values, []);
   });
 
   it("cannot be compared, and meets no threshold", () => {
@@ -82,7 +83,7 @@ it("a run that was saved without named samples still has the cluster's metrics",
     "bytes",
     "lag",
   ];
-  assert.deepEqual(names.flatMap((name) => findMetric(name).samples(run).values), [
+  assert.deepEqual(names.flatMap((name) => readSamples(run, name).values), [
     3,
     1,
     2,
@@ -91,7 +92,7 @@ it("a run that was saved without named samples still has the cluster's metrics",
     900,
     0,
   ]);
-  assert.deepEqual(findMetric("lag").samples(result(1, [], { stats: { lag: 40 } })).values, [40]);
+  assert.deepEqual(readSamples(result(1, [], { stats: { lag: 40 } }), "lag").values, [40]);
 });
 
 describe("a user's own samples", () => {

@@ -12,6 +12,7 @@ import {
 } from "../../../src/lab.ts";
 import { sampleCsvLines } from "../../../src/lab/summary/csv.ts";
 import { findMetric } from "../../../src/lab/core/statistics/mod.ts";
+import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 
 const MIB = 2 ** 20;
 
@@ -31,7 +32,7 @@ const lines: TraceLine[] = [];
 const { schedule } = await parseScenario(SCENARIO);
 const result = await runSchedule(schedule, { seed: 1, mode: "sim", onLine: (l) => lines.push(l) });
 const limit = lines.find(({ kind }) => kind === "lab.limit")!.data!;
-const samplesOf = (name: string) => findMetric(name).samples(result);
+const samplesOf = (name: string) => readSamples(result, name);
 
 test("a group has the download times of the peers that its action selected", () => {
   assert.deepEqual(limit["limits"], { upBytesPerSecond: "unlimited", downBytesPerSecond: MIB });
@@ -71,7 +72,7 @@ test("the summary marks a lower bound with > for a time, and with >= for a count
 
 test("a group has no samples if the run lacks its ID, or did not record its peers", () => {
   const { peers: _, ...stats } = result.stats;
-  assert.deepEqual(findMetric("bytes(2..5)").samples({ stats }).values, []);
+  assert.deepEqual(readSamples({ stats }, "bytes(2..5)").values, []);
   assert.deepEqual(samplesOf("download.time(not slwo)").values, []);
 });
 
@@ -119,7 +120,7 @@ measure: [downloads(7), downloads(2..9)]`;
     '"7" in "downloads(7)" matches no peer. Use peers within 1..2.',
   ]);
   const result = await runSchedule(schedule, { seed: 1, mode: "sim" });
-  const samples = schedule.measure!.map((name) => findMetric(name).samples(result).values);
+  const samples = schedule.measure!.map((name) => readSamples(result, name).values);
   assert.deepEqual(samples, [[], [0]]);
   await assert.rejects(
     parseScenario(`${text}\nexpect: { stats: { downloads.failed(2+6): "== 0" } }`),

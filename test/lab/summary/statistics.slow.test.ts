@@ -11,6 +11,7 @@ import {
 import type { RunResult } from "../../../src/lab/run/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
 import { failover, result } from "./results.ts";
+import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 
 /** About normal, from 12 uniform draws. */
 function normal(n: number, mean: number, deviation: number, key: string): number[] {
@@ -48,7 +49,7 @@ describe("parseStat()", () => {
     const runs = [result(1, [failover(150), failover(190)]), result(2, [failover(160)])];
     const value = (name: string): number => {
       const { metric, of } = parseStat(name);
-      return of(runs.flatMap((run) => metric.samples(run).values));
+      return of(runs.flatMap((run) => readSamples(run, metric.name).values));
     };
     assert.equal(value("failover.p50"), 160);
     assert.equal(value("failover.win.max"), 188);

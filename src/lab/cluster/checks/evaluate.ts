@@ -23,6 +23,7 @@ import {
   formatCheckName,
   isListed,
 } from "../../core/checks/verdict.ts";
+import { readClusterSamples } from "../read_samples.ts";
 
 /** A property that a scenario can require of a run. */
 export interface Check {
@@ -327,7 +328,8 @@ const supervisionCheck: Check = {
 const statisticCheck: Check = {
   name: "stat",
   description: "a statistic meets its threshold",
-  evaluate: ({ stats, fired }, planned) => evaluateStatistic([{ stats, fired }], planned),
+  evaluate: ({ stats, fired }, planned) =>
+    evaluateStatistic([{ stats, fired }], planned, readClusterSamples),
 };
 
 /** Returns an inconclusive result if there are `unfired` workload actions, and no result otherwise. */

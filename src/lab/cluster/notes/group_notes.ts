@@ -1,7 +1,7 @@
 // Finds an action whose group, as in `search.time(near)`, also contains another action's samples.
 
 import type { PlannedWork, Schedule } from "../../core/schedule/schedule.ts";
-import { listIncludedTerms } from "../../core/statistics/peer_groups.ts";
+import { listIncludedTerms } from "../peer_groups.ts";
 import type { NoteDraft } from "../../core/notes/run_notes.ts";
 
 /** A download or search that an action started. With `already`, it yields no sample. */

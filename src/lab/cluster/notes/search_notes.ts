@@ -3,7 +3,7 @@
 import { pluralize } from "../../../actors/util/text.ts";
 import type { RunStats } from "../../core/results/run_result.ts";
 import { sum } from "../../core/statistics/descriptive.ts";
-import { hasStuckSearch } from "../../core/statistics/peer_groups.ts";
+import { hasStuckSearch } from "../peer_groups.ts";
 import type { NoteDraft } from "../../core/notes/run_notes.ts";
 
 /** The share of searches without a result from which a run has a note. */

@@ -7,22 +7,30 @@ import { NO_ERRORS } from "./built_in_checks.ts";
 import type { PlannedCheck } from "../schedule/schedule.ts";
 import { formatInUnitOf, parseLimit } from "../schedule/thresholds.ts";
 import {
-  boundsOf,
-  countSamples,
   describeEvidence,
   describeSampleCount,
   describeUncertainty,
-  describeUnknownStat,
-  listRecorded,
-  lookUpStat,
   markLowerBound,
+} from "../statistics/format.ts";
+import {
+  countSamples,
+  listRecorded,
   type MeasuredRun,
-  measureStat,
+  NOT_MEASURED,
   poolSamples,
+  readRecorded,
+  type SampleReader,
+  type SampleSet,
   splitGroup,
+  STAT_NAME,
+} from "../statistics/metrics.ts";
+import {
+  boundsOf,
+  describeUnknownStat,
+  lookUpStat,
+  measureStat,
   type Stat,
-} from "../statistics/mod.ts";
-import { STAT_NAME } from "../statistics/metrics.ts";
+} from "../statistics/stat.ts";
 
 type Operator = NonNullable<PlannedCheck["op"]>;
 type CheckedRun = MeasuredRun & { readonly checks?: readonly CheckResult[] };
@@ -53,15 +61,17 @@ function stoppedEarly({ stats, checks = [] }: CheckedRun): boolean {
 export function evaluateStatistic(
   runs: readonly CheckedRun[],
   planned: PlannedCheck,
+  read: SampleReader,
 ): Omit<CheckResult, "check"> {
   const { stat, op, written } = planned;
-  const result = compareWithLimit(runs, planned);
+  const result = compareWithLimit(runs, planned, read);
   return written === undefined ? result : { label: `${stat} ${op} ${written}`, ...result };
 }
 
 function compareWithLimit(
   runs: readonly CheckedRun[],
   { stat: name = "", op = "<", limit = 0, written = "" }: PlannedCheck,
+  read: SampleReader,
 ): Omit<CheckResult, "check"> {
   const recorded = listRecorded(runs);
   const uncalled = findUncalledMethod(name, runs);
@@ -78,10 +88,11 @@ function compareWithLimit(
       : describeUnknownStat(name, recorded);
     return { verdict: "inconclusive", message, limit };
   }
-  const samples = poolSamples(runs.map(stat.metric.samples));
+  const ofRuns = runs.map((run) => read(run, stat.metric.name));
+  const samples = poolSamples(ofRuns);
   const n = countSamples(samples);
   const [low, high] = boundsOf(stat, samples);
-  if (n === 0 && !(low === 0 && isCounted(stat, runs))) {
+  if (n === 0 && !(low === 0 && isCounted(stat, runs, read))) {
     return { verdict: "inconclusive", message: `${name}: no samples`, limit };
   }
   const verdict = judgeBounds(low, high, op, limit);
@@ -91,7 +102,7 @@ function compareWithLimit(
   const value = markLowerBound(format(low), high > low, stat.unit);
   const evidence = runs.length === 1
     ? describeSampleCount(n, samples.unfinished.length)
-    : describeRuns(stat, runs, format);
+    : describeRuns(stat, ofRuns, format);
   return {
     verdict,
     message: `${name} is ${value} (${evidence})`,
@@ -127,9 +138,10 @@ function describeUnknownMethod(method: string, runs: readonly CheckedRun[]): str
 export function findFarthestMiss<Run extends CheckedRun>(
   runs: readonly Run[],
   planned: PlannedCheck,
+  read: SampleReader,
 ): Run | undefined {
   const misses = runs.flatMap((run) => {
-    const { verdict, measured = 0, limit = 0 } = evaluateStatistic([run], planned);
+    const { verdict, measured = 0, limit = 0 } = evaluateStatistic([run], planned, read);
     return verdict === "fail" ? [{ run, by: Math.abs(measured - limit) }] : [];
   });
   return misses.sort((a, b) => b.by - a.by)[0]?.run;
@@ -137,7 +149,7 @@ export function findFarthestMiss<Run extends CheckedRun>(
 
 function describeRuns(
   stat: Stat,
-  runs: readonly MeasuredRun[],
+  runs: readonly SampleSet[],
   format: (value: number) => string,
 ): string {
   const measured = measureStat(stat, runs);
@@ -150,11 +162,10 @@ function describeRuns(
  * Returns whether the runs would have recorded a sample if there had been any. Only then does
  * `failover.n == 0` prove that no leader was lost.
  */
-function isCounted({ metric: { name } }: Stat, runs: readonly MeasuredRun[]): boolean {
-  const isOfFailovers = /^(split|failover)/.test(name) && name !== "failover.messages";
-  const key = name === "failover.all" ? "failover" : splitGroup(name).base;
-  return runs.some(({ stats: { system, samples = {} } }) =>
-    Object.hasOwn(samples, key) || (isOfFailovers && system === undefined)
+function isCounted({ metric }: Stat, runs: readonly MeasuredRun[], read: SampleReader): boolean {
+  const { base, group } = splitGroup(metric.name);
+  return runs.some((run) =>
+    (group === undefined ? read : readRecorded)(run, base) !== NOT_MEASURED
   );
 }
 

@@ -3,13 +3,6 @@
 import { InvalidOptionError } from "../../../actors/mod.ts";
 import { nearest } from "../../../actors/util/text.ts";
 import type { FiredFault, RunStats, Samples } from "../results/run_result.ts";
-import {
-  addUpFailedSearches,
-  addUpSent,
-  PEER_METRICS,
-  restrictMetric,
-  splitGroup,
-} from "./peer_groups.ts";
 
 export type Unit = Samples["unit"];
 
@@ -26,12 +19,14 @@ export interface MeasuredRun {
   readonly fired?: readonly FiredFault[];
 }
 
-/** A quantity that is measured in a run. A run that did not measure it yields no samples. */
+/** Returns a run's samples of the metric `name`, or {@linkcode NOT_MEASURED}. */
+export type SampleReader = (run: MeasuredRun, name: string) => SampleSet;
+
+/** A quantity that is measured in a run. */
 export interface Metric {
   readonly name: string;
   readonly unit: Unit;
   readonly description: string;
-  samples(run: MeasuredRun): SampleSet;
 }
 
 /** The unit of each measurement that a set of runs recorded, by name. */
@@ -71,175 +66,93 @@ const MESSAGE_KINDS = [
 /** Splits the name of a statistic, such as `failover.p99.9`, into its metric and its suffix. */
 export const STAT_NAME: RegExp = /^(.+)\.(mean|min|max|sum|n|p\d{1,2}(?:\.\d+)?)$/;
 
-const MESSAGES_PREFIX = "messages.";
-const NO_SAMPLES: SampleSet = { values: [], unfinished: [] };
+export const MESSAGES_PREFIX = "messages.";
 
-function finished(...values: readonly number[]): SampleSet {
-  return { values, unfinished: [] };
+/** Differs by identity from the empty set of a run that would have recorded any sample. */
+export const NOT_MEASURED: SampleSet = { values: [], unfinished: [] };
+
+function defineMetric(name: string, unit: Unit, description: string): Metric {
+  return { name, unit, description };
 }
 
-/**
- * Defines a metric that reads the samples that a run recorded under `name`. If the run recorded
- * none, the metric calls `derive`.
- */
-function defineMetric(
-  name: string,
-  unit: Unit,
-  description: string,
-  derive: (stats: RunStats) => SampleSet = () => NO_SAMPLES,
-): Metric {
-  const samples = ({ stats }: MeasuredRun): SampleSet => {
-    if (stats.samples === undefined || !Object.hasOwn(stats.samples, name)) return derive(stats);
-    const peers = PEER_METRICS.includes(name) ? stats.peers?.samples[name] : undefined;
-    return { ...stats.samples[name]!, ...(peers && { peers }) };
-  };
-  return { name, unit, description, samples };
-}
-
-/** Derives one sample from a cluster run. A user's system holds 0 in these fields. */
-function perClusterRun(value: (stats: RunStats) => number): (stats: RunStats) => SampleSet {
-  return (stats) => stats.system === undefined ? finished(value(stats)) : NO_SAMPLES;
-}
-
-/** Derives one sample from each failover of a cluster. An unfinished failover has at least 0. */
-function perFailover(
-  value: (failover: RunStats["failovers"][number]) => number,
-): (stats: RunStats) => SampleSet {
-  return (stats) =>
-    stats.system !== undefined ? NO_SAMPLES : {
-      values: stats.failovers.map(value),
-      unfinished: FAILOVER.samples({ stats }).unfinished.map(() => 0),
-    };
-}
-
-/** Returns one sample for each peer, or none if the run did not measure `byPeer`. */
-function perPeer(byPeer: Readonly<Record<string, number>> | undefined): SampleSet {
-  if (byPeer === undefined) return NO_SAMPLES;
-  return { values: Object.values(byPeer), unfinished: [], peers: Object.keys(byPeer) };
-}
-
-/** The total time of each failover. A cluster lists its finished failovers in `stats.failovers`. */
-export const FAILOVER: Metric = {
-  name: "failover",
-  unit: "ms",
-  description:
-    "time from the loss of a leader until all members that can reach a new leader follow it",
-  samples({ stats: { samples, system, failovers } }) {
-    const { values, unfinished } = samples?.["failover"] ?? NO_SAMPLES;
-    return { values: system === undefined ? failovers.map(({ all }) => all) : values, unfinished };
-  },
-};
-
-const MESSAGES: Metric = defineMetric("messages", "count", "messages sent in a run", (stats) => {
-  const counts = Object.values(stats.messages);
-  return counts.length === 0 ? NO_SAMPLES : finished(counts.reduce((sum, count) => sum + count));
-});
-
-/** A run that counted messages, but none of this kind, sent 0. */
-function messagesOfKind(kind: string): Metric {
-  return defineMetric(
-    MESSAGES_PREFIX + kind,
-    "count",
-    `${kind} messages sent in a run`,
-    (stats) => {
-      if (MESSAGES.samples({ stats }).values.length === 0) return NO_SAMPLES;
-      return finished(Object.hasOwn(stats.messages, kind) ? stats.messages[kind]! : 0);
-    },
-  );
-}
+/** The total time of each failover. */
+export const FAILOVER: Metric = defineMetric(
+  "failover",
+  "ms",
+  "time from the loss of a leader until all members that can reach a new leader follow it",
+);
 
 /** The built-in metrics, without those for one kind of message. */
 export const METRICS: readonly Metric[] = [
   FAILOVER,
   ...[...FAILOVER_PHASES, "win" as const].map((part) =>
-    defineMetric(`failover.${part}`, "ms", PART_DESCRIPTIONS[part], perFailover((one) => one[part]))
+    defineMetric(`failover.${part}`, "ms", PART_DESCRIPTIONS[part])
   ),
   { ...FAILOVER, name: "failover.all" },
-  defineMetric(
-    "failover.epochs",
-    "count",
-    "number of epochs per failover",
-    perFailover(({ epochs }) => epochs),
-  ),
+  defineMetric("failover.epochs", "count", "number of epochs per failover"),
   defineMetric("failover.messages", "count", "messages sent during a failover"),
   defineMetric(
     "split",
     "part",
     "failovers in which several candidates competed in an epoch that none of them won",
-    perFailover(({ split }) => split ? 1 : 0),
   ),
-  defineMetric(
-    "unavailable",
-    "ms",
-    "time without a serving leader",
-    perClusterRun(({ unavailable }) => unavailable),
-  ),
+  defineMetric("unavailable", "ms", "time without a serving leader"),
   defineMetric(
     "spurious",
     "count",
     "elections that replaced a leader although no fault required it",
-    perClusterRun(({ spurious }) => spurious),
   ),
-  defineMetric(
-    "epochs",
-    "count",
-    "number of epochs in a run",
-    perClusterRun(({ epochs }) => epochs),
-  ),
-  MESSAGES,
-  defineMetric(
-    "downloads",
-    "count",
-    "completed downloads",
-    perClusterRun(({ downloads }) => downloads.done),
-  ),
-  defineMetric(
-    "downloads.failed",
-    "count",
-    "failed downloads",
-    ({ downloads: { failed, running = 0 }, system }) => {
-      if (system !== undefined) return NO_SAMPLES;
-      // A running download could still fail.
-      return running > 0 ? { values: [], unfinished: [failed] } : finished(failed);
-    },
-  ),
+  defineMetric("epochs", "count", "number of epochs in a run"),
+  defineMetric("messages", "count", "messages sent in a run"),
+  defineMetric("downloads", "count", "completed downloads"),
+  defineMetric("downloads.failed", "count", "failed downloads"),
   defineMetric("download.time", "ms", "time from the request of a download until it completes"),
   defineMetric("search.time", "ms", "time from the start of a search until its result"),
-  defineMetric(
-    "bytes",
-    "bytes",
-    "bytes downloaded",
-    perClusterRun(({ downloads }) => downloads.bytes),
-  ),
-  defineMetric("bytes.sent", "bytes", "bytes sent", (stats) => addUpSent(stats)),
-  // A run without noticeable delay emits no lag event, which counts as 0.
-  defineMetric("lag", "ms", "largest event loop delay", perClusterRun(({ lag }) => lag ?? 0)),
+  defineMetric("bytes", "bytes", "bytes downloaded"),
+  defineMetric("bytes.sent", "bytes", "bytes sent"),
+  defineMetric("lag", "ms", "largest event loop delay"),
   // The name of a user's sample cannot contain a colon, so these names hide none.
-  defineMetric(
-    "peer:busy",
-    "part",
-    "share of the time in which a peer was working",
-    ({ load }) => perPeer(load?.busy),
-  ),
-  defineMetric(
-    "peer:wait",
-    "ms",
-    "longest wait of a message in a peer's mailbox",
-    ({ load }) => perPeer(load?.wait),
-  ),
-  defineMetric(
-    "peer:restarts",
-    "count",
-    "restarts of a peer",
-    ({ load }) => perPeer(load?.restarts),
-  ),
-  defineMetric(
-    "searches:failed",
-    "count",
-    "failed searches",
-    (stats) => addUpFailedSearches(stats),
-  ),
+  defineMetric("peer:busy", "part", "share of the time in which a peer was working"),
+  defineMetric("peer:wait", "ms", "longest wait of a message in a peer's mailbox"),
+  defineMetric("peer:restarts", "count", "restarts of a peer"),
+  defineMetric("searches:failed", "count", "failed searches"),
 ];
+
+/** The metrics that can be restricted to a group of peers. */
+export const PEER_METRICS: readonly string[] = [
+  "download.time",
+  "search.time",
+  "downloads",
+  "downloads.failed",
+  "bytes",
+  "bytes.sent",
+  "searches:failed",
+  "peer:busy",
+  "peer:wait",
+  "peer:restarts",
+];
+
+/** Splits a name such as `download.time(riders).mean` into `download.time.mean` and `riders`. */
+export function splitGroup(name: string): { readonly base: string; readonly group?: string } {
+  const [, metric, group, suffix = ""] = /^([^(]+)\((.+)\)(\.[\w.]+)?$/.exec(name) ?? [];
+  return group === undefined ? { base: name } : { base: metric + suffix, group };
+}
+
+/** Returns whether `name` is `failover` or its alias. */
+export function isFailoverTotal(name: string): boolean {
+  return name === "failover" || name === "failover.all";
+}
+
+export function finished(value: number): SampleSet {
+  return { values: [value], unfinished: [] };
+}
+
+/** Reads only `stats.samples`. A run that counted messages, but none of one kind, sent 0. */
+export function readRecorded({ stats: { samples = {} } }: MeasuredRun, name: string): SampleSet {
+  const key = isFailoverTotal(name) ? FAILOVER.name : name;
+  if (Object.hasOwn(samples, key)) return samples[key]!;
+  return name.startsWith(MESSAGES_PREFIX) && "messages" in samples ? finished(0) : NOT_MEASURED;
+}
 
 /**
  * Returns the measurements that any of `runs` recorded, including each kind of message and each
@@ -267,15 +180,13 @@ export function lookUpMetric(
   recorded: RecordedUnits = new Map(),
 ): Metric | undefined {
   const { base, group } = splitGroup(name);
-  if (group !== undefined && PEER_METRICS.includes(base)) {
-    return restrictMetric(findMetric(base), group);
-  }
+  if (group !== undefined && PEER_METRICS.includes(base)) return { ...findMetric(base), name };
   const unit = recorded.get(name);
   const builtIn = METRICS.find((one) => one.name === name);
   if (builtIn !== undefined) return { ...builtIn, unit: unit ?? builtIn.unit };
   if (!listMetricNames(recorded).includes(name)) return undefined;
   return name.startsWith(MESSAGES_PREFIX)
-    ? messagesOfKind(name.slice(MESSAGES_PREFIX.length))
+    ? defineMetric(name, "count", `${name.slice(MESSAGES_PREFIX.length)} messages sent in a run`)
     : defineMetric(name, unit!, "samples that the scenario recorded");
 }
 

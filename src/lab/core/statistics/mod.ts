@@ -30,10 +30,10 @@ export {
   poolSamples,
   type RecordedUnits,
   type SampleSet,
+  splitGroup,
   STAT_NAME,
   type Unit,
 } from "./metrics.ts";
-export { describeUnknownGroup, findAbsentPeers, splitGroup } from "./peer_groups.ts";
 export {
   boundsOf,
   describeUnknownStat,

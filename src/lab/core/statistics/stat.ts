@@ -12,8 +12,8 @@ import {
   countSamples,
   listMetricNames,
   lookUpMetric,
-  type MeasuredRun,
   type Metric,
+  PEER_METRICS,
   poolSamples,
   type RecordedUnits,
   type SampleSet,
@@ -21,7 +21,6 @@ import {
   type Unit,
   withSamples,
 } from "./metrics.ts";
-import { PEER_METRICS } from "./peer_groups.ts";
 
 /** A statistic of a metric, by a name such as `failover.p99`, `failover.win.mean` or `spurious`. */
 export interface Stat {
@@ -166,9 +165,8 @@ export function isOpenEnded(stat: Stat, [low, high]: Interval): boolean {
   return stat.quantile === undefined ? high > low : high === Infinity;
 }
 
-/** Computes a statistic from the pooled samples of `runs`. */
-export function measureStat(stat: Stat, runs: readonly MeasuredRun[]): StatValue {
-  const ofRuns = runs.map(stat.metric.samples);
+/** Computes a statistic from its metric's samples in each run, which it pools. */
+export function measureStat(stat: Stat, ofRuns: readonly SampleSet[]): StatValue {
   const samples = poolSamples(ofRuns);
   const [low, high] = boundsOf(stat, samples);
   const n = countSamples(samples);

@@ -16,10 +16,11 @@ import {
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
 import { type Schedule, writeYaml } from "../../../lab/scenario/mod.ts";
 import { findWorstSeed } from "../../../lab/summary/mod.ts";
-import { countSamples, FAILOVER } from "../../../lab/core/statistics/mod.ts";
+import { countSamples } from "../../../lab/core/statistics/mod.ts";
 import { createPathRemover } from "./local_paths.ts";
 import { loadPolicies } from "./policy_sources.ts";
 import { reportPage } from "./report_page.ts";
+import { readSamples } from "../../../lab/summary/read_samples.ts";
 
 /** The number of runs whose full traces are embedded. Each trace makes the report larger. */
 const MAX_EMBEDDED_TRACES = 2;
@@ -149,7 +150,7 @@ function describeChoice(
   if (verdict !== "fail" && seed === findSeedWithError(results)) {
     return "the first run with an error";
   }
-  const hasFailover = countSamples(FAILOVER.samples({ stats })) > 0;
+  const hasFailover = countSamples(readSamples({ stats }, "failover")) > 0;
   if (verdict !== "fail" && !hasFailover) return "one of the runs";
   if (seed !== findWorstSeed(results)) return "another run";
   return verdict === "pass" ? "the run with the longest failover" : "the run to inspect first";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type RunResult, summarise } from "../../../../src/lab.ts";
-import { findMetric } from "../../../../src/lab/core/statistics/mod.ts";
 import { costly } from "../../../support/costly.ts";
 import { renderHtml, sampleInput } from "../../report/sample.ts";
 import { play } from "../../core/faults/support.ts";
+import { readSamples } from "../../../../src/lab/summary/read_samples.ts";
 
 const CALM = "tracker: 1, timers: { heartbeat: 500ms, timeout: 2s..3s }";
 const listNotes = ({ notes = [] }: RunResult) => notes.map(({ message }) => message);
@@ -14,8 +14,8 @@ test("the searches of a peer that is down count neither as failures nor as sampl
     ["at: 100ms, do: crash, who: 3, stay: true"],
     `cluster: { peers: 3, ${CALM} }\nwork: [{ at: 500ms, do: search, who: all }]`,
   );
-  assert.deepEqual(findMetric("searches:failed").samples(result).values, [0]);
-  const { values, unfinished } = findMetric("search.time").samples(result);
+  assert.deepEqual(readSamples(result, "searches:failed").values, [0]);
+  const { values, unfinished } = readSamples(result, "search.time");
   assert.deepEqual([values.length, unfinished, listNotes(result)], [2, [], []]);
 });
 
@@ -51,7 +51,7 @@ costly.test("a download that the end of the run cuts off is unfinished, and has 
   );
   assert.deepEqual(result.stats.downloads, { done: 0, failed: 0, running: 1, bytes: 0 });
   for (const name of ["downloads.failed", "downloads.failed(1..2)"]) {
-    assert.deepEqual(findMetric(name).samples(result), { values: [], unfinished: [0] });
+    assert.deepEqual(readSamples(result, name), { values: [], unfinished: [0] });
   }
   assert.equal(summarise([result, result]).downloads?.running, 2);
   assert.match(listNotes(result).join(), /^the run ended with 1 download unfinished.*"until"/);
@@ -73,7 +73,7 @@ test("a peer that requests the file that it is adding does not count as a downlo
       "  - { at: 100ms, do: add-file, who: 1, file: new.bin, size: 1KiB }\n" +
       "  - { at: 100ms, do: download, who: all, file: new.bin }",
   );
-  assert.deepEqual(findMetric("download.time").samples(result).peers, ["peer-2"]);
+  assert.deepEqual(readSamples(result, "download.time").peers, ["peer-2"]);
 });
 
 test("files.scanned follows add-file and remove-file, but not a refresh without a change", async () => {

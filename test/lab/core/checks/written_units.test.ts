@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { evaluateStatistic } from "../../../../src/lab/core/checks/thresholds.ts";
 import { readThreshold } from "../../../../src/lab/core/schedule/thresholds.ts";
 import { systemResult } from "../../summary/results.ts";
+import { readSamples } from "../../../../src/lab/summary/read_samples.ts";
 
 for (
   const [unit, value, threshold, figure, hasLabel] of [
@@ -19,7 +20,7 @@ for (
   test(`the threshold "${threshold}" shows ${value} as ${figure}`, () => {
     const run = systemResult(1, { own: { unit, values: [value], unfinished: [] } });
     const planned = { check: "stat", stat: "own.max", ...readThreshold("own.max", threshold) };
-    const { label, message } = evaluateStatistic([run], planned);
+    const { label, message } = evaluateStatistic([run], planned, readSamples);
     assert.equal(message, `own.max is ${figure} (1 sample)`);
     assert.equal(label, hasLabel ? `own.max ${threshold}` : undefined);
   });

@@ -9,6 +9,7 @@ import { compare, computeMatrixFigures } from "../../../../src/lab/summary/mod.t
 import { listRecorded, measureStat, parseStat } from "../../../../src/lab/core/statistics/mod.ts";
 import { budget } from "../../../support/budget.ts";
 import { differInLetters, systemResult } from "../../summary/results.ts";
+import { listSamples } from "../../../../src/lab/summary/read_samples.ts";
 
 /** Returns the next uniform number from 0 to 1. */
 type Random = () => number;
@@ -105,7 +106,11 @@ for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
     const cover = (suffix: "mean" | "p50" | "p90", runs: number, cutoff = Infinity): boolean[] => {
       const random = createRandom(`${name} ${suffix} ${runs}`);
       const stat = parseStat(`wait.${suffix}`, UNITS);
-      return repeat(TRIALS, () => measureStat(stat, drawRuns(population, random, runs, { cutoff })))
+      return repeat(
+        TRIALS,
+        () =>
+          measureStat(stat, listSamples(drawRuns(population, random, runs, { cutoff }), "wait")),
+      )
         .flatMap(({ ci, noInterval }) => {
           assert.notEqual(ci === undefined, noInterval === undefined);
           return ci ? [ci[0] <= population[suffix] && population[suffix] <= ci[1]] : [];
@@ -116,7 +121,10 @@ for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
       assert.deepEqual(cover("p90", 10), []);
       const runs = drawRuns(population, createRandom(name), 5);
       for (const suffix of ["mean", "p50", "p90"]) {
-        const { ci, noInterval } = measureStat(parseStat(`wait.${suffix}`, UNITS), runs);
+        const { ci, noInterval } = measureStat(
+          parseStat(`wait.${suffix}`, UNITS),
+          listSamples(runs, "wait"),
+        );
         assert.deepEqual([ci, noInterval], [undefined, "too few runs"]);
       }
     });

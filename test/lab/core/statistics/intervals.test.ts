@@ -15,6 +15,7 @@ import {
 } from "../../../../src/lab/core/statistics/mod.ts";
 import { costly } from "../../../support/costly.ts";
 import { result, systemResult, timedResult } from "../../summary/results.ts";
+import { listSamples } from "../../../../src/lab/summary/read_samples.ts";
 
 const upTo = (n: number): number[] => Array.from({ length: n }, (_, i) => i + 1);
 
@@ -25,7 +26,10 @@ const runsOf = (lists: number[][], unit: Unit = "ms", firstSeed = 0): RunResult[
 const oneEach = (values: number[]): number[][] => values.map((value) => [value]);
 
 function measure(suffix: string, lists: number[][], unit: Unit = "ms"): StatValue {
-  return measureStat(parseStat(`x.${suffix}`, new Map([["x", unit]])), runsOf(lists, unit));
+  return measureStat(
+    parseStat(`x.${suffix}`, new Map([["x", unit]])),
+    listSamples(runsOf(lists, unit), "x"),
+  );
 }
 
 const rounded = (ci: readonly number[] | undefined): number[] | undefined =>
@@ -130,7 +134,7 @@ describe("the interval of a percentile", () => {
       const runs = upTo(20).map((n) =>
         n <= finished ? timedResult(n, [n]) : timedResult(n, [], [n])
       );
-      return measureStat(parseStat("failover.p50"), runs);
+      return measureStat(parseStat("failover.p50"), listSamples(runs, "failover"));
     };
     assert.deepEqual(medianOf(15).ci, [6, 15]);
     assert.deepEqual([medianOf(14).value, medianOf(14).noInterval], [10.5, "unfinished"]);

@@ -1,9 +1,15 @@
 // Restricts a metric to a group of peers, as in `download.time(2..4)` or `bytes(not riders)`.
 
-import type { PeerStats, RunStats } from "../results/run_result.ts";
-import { parsePeerRange } from "../../../p2p/cluster/peer_range.ts";
-import { sum } from "./descriptive.ts";
-import type { MeasuredRun, Metric, SampleSet } from "./metrics.ts";
+import type { PeerStats, RunStats } from "../core/results/run_result.ts";
+import { parsePeerRange } from "../../p2p/cluster/peer_range.ts";
+import { sum } from "../core/statistics/descriptive.ts";
+import {
+  finished,
+  type MeasuredRun,
+  NOT_MEASURED,
+  type SampleSet,
+  splitGroup,
+} from "../core/statistics/metrics.ts";
 
 /** The metrics with one sample per run, and the field of each peer that they add up. */
 const TOTALS: ReadonlyMap<string, "done" | "failed" | "bytes"> = new Map([
@@ -20,22 +26,6 @@ const STUCK_SEARCH_MS = 1_000;
 
 /** The peers that each action and fault selected. */
 type Selections = Pick<PeerStats, "targets">;
-
-/** The metrics that can be restricted to a group. */
-export const PEER_METRICS: readonly string[] = [
-  "download.time",
-  "search.time",
-  ...TOTALS.keys(),
-  "bytes.sent",
-  "searches:failed",
-  ...LOAD_METRICS,
-];
-
-/** Splits a name such as `download.time(riders).mean` into `download.time.mean` and `riders`. */
-export function splitGroup(name: string): { readonly base: string; readonly group?: string } {
-  const [, metric, group, suffix = ""] = /^([^(]+)\((.+)\)(\.[\w.]+)?$/.exec(name) ?? [];
-  return group === undefined ? { base: name } : { base: metric + suffix, group };
-}
 
 function parseGroup(group: string): { readonly isNegated: boolean; readonly terms: string[] } {
   const list = group.replace(/^\s*not\s+/, "");
@@ -117,36 +107,32 @@ export function listGroupsOf(
 }
 
 /**
- * Returns one of {@linkcode PEER_METRICS} for only the peers in `group`. A run has no samples if it
- * did not record its peers, has none of the group's peers, or has no action or fault with an ID that
- * the group names.
+ * Restricts the samples `all` of the metric `name` to the peers in `group`. A run has no samples if
+ * it did not record its peers, has none of the group's peers, or has no action or fault with an ID
+ * that the group names.
  */
-export function restrictMetric(metric: Metric, group: string): Metric {
-  const field = TOTALS.get(metric.name);
-  return {
-    ...metric,
-    name: `${metric.name}(${group})`,
-    samples(run) {
-      const { peers } = run.stats;
-      const selections = LOAD_METRICS.includes(metric.name) ? findSelections(run) : peers;
-      if (!selections || findUnknownTerm(group, Object.keys(selections.targets)) !== undefined) {
-        return { values: [], unfinished: [] };
-      }
-      const isMember = (peer: string): boolean => isInGroup(peer, group, selections);
-      const all = Object.keys(run.stats.load?.wait ?? {});
-      if (
-        all.length > 0 && findAbsentPeers(`${metric.name}(${group})`, all.length) &&
-        !all.some(isMember)
-      ) {
-        return { values: [], unfinished: [] };
-      }
-      if (metric.name === "searches:failed") return addUpFailedSearches(run.stats, isMember);
-      if (metric.name === "bytes.sent") return addUpSent(run.stats, isMember);
-      return field === undefined
-        ? filterSamples(metric.samples(run), isMember)
-        : addUp(peers!.downloads.filter(({ peer }) => isMember(peer)), field);
-    },
-  };
+export function restrictToGroup(
+  run: MeasuredRun,
+  name: string,
+  group: string,
+  all: SampleSet,
+): SampleSet {
+  const { peers, load } = run.stats;
+  const selections = LOAD_METRICS.includes(name) ? findSelections(run) : peers;
+  if (!selections || findUnknownTerm(group, Object.keys(selections.targets)) !== undefined) {
+    return NOT_MEASURED;
+  }
+  const isMember = (peer: string): boolean => isInGroup(peer, group, selections);
+  const ids = Object.keys(load?.wait ?? {});
+  if (ids.length > 0 && findAbsentPeers(`${name}(${group})`, ids.length) && !ids.some(isMember)) {
+    return NOT_MEASURED;
+  }
+  if (name === "searches:failed") return addUpFailedSearches(run.stats, isMember);
+  if (name === "bytes.sent") return addUpSent(run.stats, isMember);
+  const field = TOTALS.get(name);
+  return field === undefined
+    ? filterSamples(all, isMember)
+    : addUp(peers!.downloads.filter(({ peer }) => isMember(peer)), field);
 }
 
 /** Returns the sample of `bytes.sent` for some peers, or none if the run did not count it. */
@@ -155,7 +141,7 @@ export function addUpSent(
   isMember: (peer: string) => boolean = () => true,
 ): SampleSet {
   const members = traffic?.filter(({ peer }) => isMember(peer));
-  return { values: members ? [sum(members.map(({ sent }) => sent))] : [], unfinished: [] };
+  return members ? finished(sum(members.map(({ sent }) => sent))) : NOT_MEASURED;
 }
 
 /**
@@ -185,12 +171,10 @@ export function addUpFailedSearches(
   isMember: (peer: string) => boolean = () => true,
 ): SampleSet {
   const { searches } = stats;
-  if (searches === undefined) return { values: [], unfinished: [] };
+  if (searches === undefined) return NOT_MEASURED;
   const members = searches.filter(({ peer }) => isMember(peer));
   const total = sum(members.map(({ failed }) => failed));
-  return hasStuckSearch(stats, isMember)
-    ? { values: [], unfinished: [total] }
-    : { values: [total], unfinished: [] };
+  return hasStuckSearch(stats, isMember) ? { values: [], unfinished: [total] } : finished(total);
 }
 
 function filterSamples(
@@ -211,6 +195,6 @@ function addUp(members: PeerStats["downloads"], field: "done" | "failed" | "byte
   const late = sum(members.map((member) => member.late));
   const running = sum(members.map((member) => member.running ?? 0));
   if (field === "failed" && running > 0) return { values: [], unfinished: [total] };
-  if (late === 0 || field === "bytes") return { values: [total], unfinished: [] };
+  if (late === 0 || field === "bytes") return finished(total);
   return { values: [], unfinished: [field === "done" ? total - late : total] };
 }
