@@ -26,10 +26,10 @@ const TASKS = /** @type {const} */ ([
   ["Run a file-sharing cluster", /^src\/(p2p|distributed\/election)\//],
   ["Test in a simulation", /^src\/actors\/simulation\//],
   ["Check histories and crash recovery", /^src\/actors\/testing\//],
-  ["Write a scenario", /^src\/lab\/(programs|scenario|system)\//],
-  ["Run a scenario", /^src\/(lab\/(run|results)|cli\/lab)\//],
-  ["Analyze results", /^src\/(lab\/statistics|web)\//],
-  ["Fuzz and shrink", /^src\/lab\/(fuzz|shrink|machine_fuzz|mutants)\//],
+  ["Write a scenario", /^src\/lab\/(programs|scenario|system|core\/schedule)\//],
+  ["Run a scenario", /^src\/(lab\/(run\/|core\/(?!statistics))|cli\/lab\/)/],
+  ["Analyze results", /^src\/(lab\/(core\/statistics|summary)|web)\//],
+  ["Fuzz and shrink", /^src\/lab\/(fuzz|shrink|cluster\/machine_fuzz|election\/mutants)\//],
 ]);
 
 /** All group titles, in the order in which a module's page lists them. */
