@@ -36,10 +36,16 @@ export function isOn(id: ActorId, node: NodeId): boolean {
   return true;
 }
 
+/** The latest result of `nodeOf()`. A new string would have to be hashed again for each message. */
+const latest = { id: "", node: "" as NodeId };
+
 /** Returns the ID of the thread in which an actor runs. */
 export function nodeOf(id: ActorId): NodeId {
-  const slash = id.indexOf("/");
-  return id.slice(0, slash) as NodeId;
+  if (id !== latest.id) {
+    latest.node = id.slice(0, id.indexOf("/")) as NodeId;
+    latest.id = id;
+  }
+  return latest.node;
 }
 
 /**

@@ -50,6 +50,11 @@ export class TellLedger {
     return Atomics.load(this.memory, STATE) as LedgerState;
   }
 
+  /** The index that follows the last tell that the actor has begun. */
+  get next(): number {
+    return this.memory[BEGUN]! + 1 | 0;
+  }
+
   /** Sets the state to `next` if it is `expected`. Returns the state before the call. */
   change(expected: LedgerState, next: LedgerState): LedgerState {
     return Atomics.compareExchange(this.memory, STATE, expected, next) as LedgerState;

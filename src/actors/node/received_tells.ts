@@ -30,7 +30,8 @@ export class ReceivedTells {
 
   /** Returns the ledger of a tell from another thread. An exited actor may no longer have one. */
   accept(tell: TellEnvelope, origin: NodeId, cell: ActorCell | undefined): TellLedger | undefined {
-    const known = this.#find(tell.to, origin);
+    // The cell's ID is the very string that the map holds, so its characters are not compared.
+    const known = this.#find(cell?.id ?? tell.to, origin);
     if (tell.ledger === undefined) return known?.ledger;
     const ledger = new TellLedger(tell.ledger);
     if (known !== undefined && known.ledger.serial >= ledger.serial) return known.ledger;
@@ -39,7 +40,7 @@ export class ReceivedTells {
     if (known !== undefined) known.ledger = ledger;
     else if (cell !== undefined) {
       const source: Source = { origin, ledger, needsNotice: false };
-      this.#sources.set(tell.to, [...this.#sources.get(tell.to) ?? [], source]);
+      this.#sources.set(cell.id, [...this.#sources.get(cell.id) ?? [], source]);
     }
     return ledger;
   }

@@ -12,15 +12,24 @@ const MAX_IDLE_RECEIVERS = 4_096;
 /** How long a quiet sender may keep the arguments of tells that have begun. */
 const SWEEP_MS = 1_000;
 
+/** Consecutive tells through a ref. They are never sent again, so only their method is kept. */
+interface Run {
+  readonly kind: "run";
+  readonly method: string;
+  /** The position of the first tell in the ledger. */
+  index: number;
+  count: number;
+}
+
+type Entry = TellEnvelope | Run;
+
 /** The tells to one actor, oldest first. */
 interface Receiver {
   readonly ledger: TellLedger;
   /** Whether the actor's thread is known to have the ledger. */
   hasLedger: boolean;
   lastIndex: number;
-  readonly indexes: number[];
-  /** A tell through a ref is never sent again, so only its method is kept. */
-  readonly tells: (TellEnvelope | string)[];
+  readonly entries: Entry[];
 }
 
 export class SentTells {
@@ -52,9 +61,8 @@ export class SentTells {
     tell.index = receiver.lastIndex = receiver.lastIndex + 1 | 0;
     receiver.hasLedger ||= receiver.ledger.state !== LedgerState.unseen;
     if (!receiver.hasLedger) tell.ledger = receiver.ledger.memory;
-    receiver.indexes.push(tell.index);
-    receiver.tells.push(tell.name === undefined ? tell.method : tell);
-    if (tell.name === undefined) return;
+    if (tell.name === undefined) return addToRun(receiver.entries, tell.method, tell.index);
+    receiver.entries.push(tell);
     if (transfer.length > 0) tell.movesBuffers = true;
     this.#sweepLater();
   }
@@ -69,10 +77,7 @@ export class SentTells {
   forget({ to, index }: Pick<TellEnvelope, "to" | "index">): void {
     if (index === undefined || this.#awaited.get(to)?.delete(index)) return;
     const receiver = this.#receivers.get(to);
-    const at = receiver?.indexes.lastIndexOf(index) ?? -1;
-    if (at < 0) return;
-    receiver!.indexes.splice(at, 1);
-    receiver!.tells.splice(at, 1);
+    if (receiver !== undefined) removeTell(receiver.entries, index);
   }
 
   /** Returns whether this node still answers for a tell that it has posted to the actor `to`. */
@@ -106,14 +111,16 @@ export class SentTells {
     removeBegun(receiver);
     const why = describeLoss(state);
     const awaited = new Map<number, string>();
-    const { indexes, tells } = receiver;
     let lane = "";
-    for (const [at, tell] of tells.entries()) {
-      const index = indexes[at]!;
+    let expected: number | undefined;
+    for (const tell of receiver.entries) {
+      const index = tell.index!;
       // A returned tell can fill a gap, so the tells on its two sides must not leave together.
-      if (at === 0 || index !== indexes[at - 1]! + 1 || awaited.has(index - 1)) lane = `${index}`;
-      if (typeof tell === "string") this.#base.deadLetter(to, tell, why);
-      else if (state === LedgerState.open) this.#base.deadLetter(to, tell.method, why);
+      if (index !== expected || awaited.has(index - 1)) lane = `${index}`;
+      expected = indexAfter(tell);
+      if (tell.kind === "run") {
+        for (let left = tell.count; left > 0; left--) this.#base.deadLetter(to, tell.method, why);
+      } else if (state === LedgerState.open) this.#base.deadLetter(to, tell.method, why);
       else if (tell.movesBuffers) awaited.set(index, tell.method);
       else this.#waiting.takeBack(tell, why, lane, state);
     }
@@ -149,7 +156,7 @@ export class SentTells {
     const memory = base.host.allocateShared?.(LEDGER_LENGTH) ?? new Int32Array(LEDGER_LENGTH);
     const ledger = new TellLedger(memory);
     ledger.serial = ++this.#lastSerial;
-    const receiver: Receiver = { ledger, hasLedger: false, lastIndex: 0, indexes: [], tells: [] };
+    const receiver: Receiver = { ledger, hasLedger: false, lastIndex: 0, entries: [] };
     this.#receivers.set(to, receiver);
     return receiver;
   }
@@ -171,13 +178,38 @@ export class SentTells {
   }
 }
 
-/** Returns the number of tells that remain. */
-function removeBegun({ ledger, indexes, tells }: Receiver): number {
-  const ahead = indexes.findIndex((index) => ledger.isAhead(index));
-  const begun = ahead < 0 ? indexes.length : ahead;
-  indexes.splice(0, begun);
-  tells.splice(0, begun);
-  return indexes.length;
+function indexAfter(entry: Entry): number {
+  return entry.index! + (entry.kind === "run" ? entry.count : 1) | 0;
+}
+
+function addToRun(entries: Entry[], method: string, index: number): void {
+  const last = entries.at(-1);
+  if (last?.kind === "run" && last.method === method && indexAfter(last) === index) last.count++;
+  else entries.push({ kind: "run", method, index, count: 1 });
+}
+
+/** Removes one tell, which may split a run. */
+function removeTell(entries: Entry[], index: number): void {
+  const at = entries.findLastIndex((entry) => (index - entry.index! | 0) >= 0);
+  const entry = entries[at];
+  if (entry === undefined || (indexAfter(entry) - index | 0) <= 0) return;
+  if (entry.kind !== "run") return void entries.splice(at, 1);
+  const before = { ...entry, count: index - entry.index | 0 };
+  const after = { ...entry, index: index + 1 | 0, count: entry.count - before.count - 1 };
+  entries.splice(at, 1, ...[before, after].filter(({ count }) => count > 0));
+}
+
+/** Returns the number of entries that remain. */
+function removeBegun({ ledger, entries }: Receiver): number {
+  const { next } = ledger;
+  const ahead = entries.findIndex((entry) => (indexAfter(entry) - next | 0) > 0);
+  entries.splice(0, ahead < 0 ? entries.length : ahead);
+  const [first] = entries;
+  if (first?.kind === "run" && (next - first.index | 0) > 0) {
+    first.count -= next - first.index | 0;
+    first.index = next;
+  }
+  return entries.length;
 }
 
 /** Returns the `why` of a dead letter. A ledger that is still open has died with its thread. */

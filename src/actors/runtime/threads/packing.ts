@@ -302,9 +302,9 @@ class Unpacker {
     const { to, method, meta } = this.#currentTarget();
     const weight = this.#next() as number;
     const [coded, cost] = [(weight & 1) === 1, weight >>> 1];
-    const tell: TellEnvelope = { kind: "tell", to, method, args: this.#list(), coded, cost, meta };
-    if (this.#nextIndex !== undefined) tell.index = this.#nextIndex;
-    this.#nextIndex = following(this.#nextIndex);
+    const [args, index] = [this.#list(), this.#nextIndex];
+    const tell: TellEnvelope = { kind: "tell", to, method, args, coded, cost, meta, index };
+    this.#nextIndex = following(index);
     if (this.#rareFields !== undefined) Object.assign(tell, this.#rareFields);
     this.#rareFields = undefined;
     return tell;

@@ -15,6 +15,7 @@ const chain = fc.constantFrom(undefined, ["main/1"], ["t1/2", "main/1"]) as fc.A
 >;
 const coded = fc.boolean();
 const number = fc.nat();
+const index = fc.option(fc.integer({ min: 1, max: 4 }), { nil: undefined });
 
 const envelope: fc.Arbitrary<Envelope> = fc.oneof(
   fc.record({
@@ -37,6 +38,7 @@ const envelope: fc.Arbitrary<Envelope> = fc.oneof(
     coded,
     cost: fc.integer({ min: 1, max: 1_000_000 }),
     meta,
+    index,
   }),
   fc.record({
     kind: fc.constant("reply" as const),
@@ -60,7 +62,7 @@ const bare = {
 };
 const left = fc.integer({ min: 0 });
 const plain: fc.Arbitrary<Envelope> = fc.oneof(
-  fc.record({ kind: fc.constant("tell" as const), ...bare }),
+  fc.record({ kind: fc.constant("tell" as const), index, ...bare }),
   fc.record({
     kind: fc.constant("ask" as const),
     id: number,
