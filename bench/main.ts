@@ -2,9 +2,10 @@
  * The entry point of `npm run bench`. Pass section names, as in `npm run bench -- messages
  * threads`, to run only those sections, and `--size 64` for smaller files. Only the ratios, not the
  * absolute times, are comparable between machines. `--update-docs` regenerates the tables of
- * docs/reference/performance.md.
+ * docs/reference/performance.md, and `--against FOLDER` compares them with another built checkout.
  */
 import process from "node:process";
+import { compareCheckouts } from "./comparison/compare_checkouts.ts";
 import { describeMachine, formatTable } from "./report.ts";
 import { searchFailover } from "./search_failover.ts";
 import type { Section } from "./section.ts";
@@ -99,10 +100,15 @@ await main(process.argv.slice(2));
 async function main(args: readonly string[]): Promise<void> {
   const names = args.filter((arg) => arg !== "--update-docs");
   const options: Record<string, string> = {};
-  for (const [flag, variable] of Object.entries(VARIABLES)) {
+  const take = (flag: string): string | undefined => {
     const at = names.indexOf(flag);
-    if (at >= 0) process.env[variable] = options[flag] = names.splice(at, 2)[1] ?? "";
+    return at < 0 ? undefined : names.splice(at, 2)[1] ?? "";
+  };
+  for (const [flag, variable] of Object.entries(VARIABLES)) {
+    const value = take(flag);
+    if (value !== undefined) process.env[variable] = options[flag] = value;
   }
+  const [checkout, pairs] = [take("--against"), take("--pairs")];
   const unknown = names.filter((name) => !SECTIONS.some((section) => section.name === name));
   if (unknown.length > 0) {
     console.error(
@@ -115,6 +121,7 @@ async function main(args: readonly string[]): Promise<void> {
   }
   if (args.includes("--update-docs")) return await updatePerformancePage(names, options);
   console.log(describeMachine());
+  if (checkout !== undefined) return await compareCheckouts(checkout, names, options, pairs);
   console.log(
     "Values are medians of interleaved rounds. A ratio is value / reference, and its spread is over the rounds.",
   );

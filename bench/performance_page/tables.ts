@@ -57,6 +57,17 @@ export const TABLES: readonly Table[] = [
   },
 ];
 
+/** Returns the command-line arguments that measure `table`. `options` override its own. */
+export function toArguments(table: Table, options: Readonly<Record<string, string>>): string[] {
+  return [table.section, ...Object.entries({ ...table.options, ...options }).flat()];
+}
+
+/** Returns the names of the rows whose ratios differ by more than a factor of two between rounds. */
+export function listUnsteady(rows: readonly Row[]): string[] {
+  const unsteady = rows.filter(({ ratios = [] }) => Math.max(...ratios) > 2 * Math.min(...ratios));
+  return [...new Set(unsteady.map(({ name }) => name))];
+}
+
 /**
  * Returns the rows that `table` shows. A row without a name continues the row above it.
  *

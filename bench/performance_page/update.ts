@@ -1,23 +1,26 @@
-import { fork } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
-import { moduleUrl } from "../../src/actor.ts";
 import { describeMachine } from "../report.ts";
 import type { Row } from "../section.ts";
+import { runInNewProcess } from "../section_process.ts";
 import type { Table } from "./tables.ts";
-import { formatMarkdownTable, formatResults, replacePart, selectRows, TABLES } from "./tables.ts";
+import {
+  formatMarkdownTable,
+  formatResults,
+  listUnsteady,
+  replacePart,
+  selectRows,
+  TABLES,
+  toArguments,
+} from "./tables.ts";
 
 const ROOT = import.meta.url.endsWith(".ts") ? "../../" : "../../../";
 const PAGE = new URL(`${ROOT}docs/reference/performance.md`, import.meta.url);
-const MAIN = fileURLToPath(moduleUrl("../main.ts", import.meta.url));
-const SECTION_TIMEOUT_MS = 600_000;
-const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const MAX_ATTEMPTS = 5;
 
 /**
  * Measures the tables of docs/reference/performance.md, and saves the page after each table. A table whose
- * section fails reads "Not measured", and the exit code is 1.
+ * section fails or stays unsteady reads "Not measured", and the exit code is 1.
  *
  * @param names the sections to repeat in today's run on this machine, or none for a new run
  * @param options the command-line options that override those of the tables
@@ -29,10 +32,10 @@ export async function updatePerformancePage(
   const tables = names.length === 0 ? startRun() : resumeRun(names);
   const failed: string[] = [];
   for (const [at, table] of tables.entries()) {
-    const args = [table.section, ...Object.entries({ ...table.options, ...options }).flat()];
+    const args = toArguments(table, options);
     console.log(`\n[${at + 1}/${tables.length}] ${args.join(" ")}`);
     try {
-      const results = formatResults(selectRows(table, await measure(args)));
+      const results = formatResults(await measureSteadily(table, args));
       writePart(table.section, `\`npm run bench -- ${args.join(" ")}\`\n\n${results}`);
     } catch (error) {
       console.error(`${table.section} failed: ${(error as Error).message}`);
@@ -72,20 +75,16 @@ function writePart(name: string, text: string): void {
   writeFileSync(PAGE, replacePart(readFileSync(PAGE, "utf8"), name, text));
 }
 
-/** Runs a section in a new process, so that its heap and its crashes affect no other section. */
-async function measure(args: readonly string[]): Promise<readonly Row[]> {
-  const child = fork(MAIN, args, { serialization: "advanced", detached: true });
-  // Kill the whole process group, because the section's servers would disturb later sections.
-  const kill = (): void => void process.kill(-child.pid!, "SIGKILL");
-  const interrupt = (): void => (kill(), process.exit(1));
-  const timer = setTimeout(kill, SECTION_TIMEOUT_MS);
-  for (const signal of STOP_SIGNALS) process.on(signal, interrupt);
-  let rows: readonly Row[] | undefined;
-  child.on("message", (message) => rows = message as Row[]);
-  const [code] = await once(child, "close");
-  clearTimeout(timer);
-  for (const signal of STOP_SIGNALS) process.off(signal, interrupt);
-  if (code === null) throw new Error(`It was killed, or ran for over ${SECTION_TIMEOUT_MS} ms`);
-  if (code !== 0 || rows === undefined) throw new Error(`It exited with code ${code}`);
-  return rows;
+/** Repeats a section until each of its measurements has had one steady run. */
+async function measureSteadily(table: Table, args: readonly string[]): Promise<readonly Row[]> {
+  let rows = selectRows(table, await runInNewProcess(args));
+  for (let attempt = 1;; attempt++) {
+    const unsteady = listUnsteady(rows);
+    if (unsteady.length === 0) return rows;
+    const problem = `The rounds differ by more than a factor of two in: ${unsteady.join("; ")}`;
+    if (attempt === MAX_ATTEMPTS) throw new Error(problem);
+    console.log(`${problem}. Repeating the section.`);
+    const repeated = selectRows(table, await runInNewProcess(args));
+    rows = rows.map((row, at) => unsteady.includes(row.name) ? repeated[at]! : row);
+  }
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import {
   formatResults,
+  listUnsteady,
   replacePart,
   selectRows,
   TABLES,
@@ -37,6 +38,12 @@ test("a table shows the selected rows, with each of troupe's values once", () =>
 test("a table fails if one of its comparisons was not measured", () => {
   const table = { section: "s", references: ["a", "Erlang"] };
   assert.throws(() => selectRows(table, ROWS), /No result for Erlang/);
+});
+
+test("a measurement is unsteady if the rounds of one of its ratios differ more than twofold", () => {
+  const select = (references) => selectRows({ section: "s", references }, ROWS);
+  assert.deepEqual(listUnsteady(select(undefined)), ["ask"]);
+  assert.deepEqual(listUnsteady(select(["a", "c"])), []);
 });
 
 test("replacePart() changes only the named part", () => {
