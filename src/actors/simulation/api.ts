@@ -6,7 +6,7 @@ import type { DiskRule } from "../runtime/core/faults/fault_rules.ts";
 import type { InvariantError } from "./errors.ts";
 import type { CrashOptions, DiskFormat } from "./disk/disk_model.ts";
 import type { GeneratedContent } from "./disk/file_contents.ts";
-import type { DiskRules } from "./disk/simulated_disk.ts";
+import type { DiskRules } from "./disk/disk_rules.ts";
 import type { Latency } from "./network/latency.ts";
 import type { LinkRules } from "./network/link.ts";
 import type { ScheduledFault } from "./nemesis/schedule.ts";

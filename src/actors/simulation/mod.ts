@@ -31,7 +31,7 @@ export {
 export { constant, empirical, exponential, stragglers, uniform } from "./network/latency.ts";
 export type { Latency } from "./network/latency.ts";
 export type { LinkRules } from "./network/link.ts";
-export type { DiskRules } from "./disk/simulated_disk.ts";
+export type { DiskRules } from "./disk/disk_rules.ts";
 export type { CrashOptions, DiskFormat } from "./disk/disk_model.ts";
 export type { GeneratedContent } from "./disk/file_contents.ts";
 export type { ThreadName } from "./network/network.ts";

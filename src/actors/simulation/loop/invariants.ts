@@ -1,7 +1,6 @@
 // The invariants that a simulation checks after every event.
 
 import { InvariantError } from "../errors.ts";
-import type { WorldEvent } from "../thread_loop.ts";
 import { errorMessage } from "../../util/is_error.ts";
 
 /** Runs after every event. Returns `undefined` to pass. To fail, returns the reason or throws. */
@@ -27,7 +26,7 @@ export class Invariants {
   }
 
   /** If an invariant fails, removes all invariants and returns the error. */
-  check(event: WorldEvent, now: number): InvariantError | undefined {
+  check(event: { describe(): string }, now: number): InvariantError | undefined {
     for (const invariant of this.#invariants) {
       let reason: string | undefined;
       let cause: unknown;

@@ -4,10 +4,8 @@ import type { Disk } from "../../../../src/actors/mod.ts";
 import { DiskError } from "../../../../src/actors/mod.ts";
 import type { DiskFormat } from "../../../../src/actors/simulation/disk/disk_model.ts";
 import { constant, uniform } from "../../../../src/actors/simulation/network/latency.ts";
-import {
-  type DiskRules,
-  SimulatedDisk,
-} from "../../../../src/actors/simulation/disk/simulated_disk.ts";
+import { SimulatedDisk } from "../../../../src/actors/simulation/disk/simulated_disk.ts";
+import type { DiskRules } from "../../../../src/actors/simulation/disk/disk_rules.ts";
 import { World } from "../../../../src/actors/simulation/world.ts";
 import { CallbackEvent } from "../../../../src/actors/simulation/thread_loop.ts";
 import { DISK_FORMATS } from "../../../support/disk_format.ts";
