@@ -17,6 +17,7 @@ import { StoryGallery } from "./views/story_gallery.tsx";
 import { ClusterDiagram } from "./diagram/cluster_diagram.tsx";
 import { Timeline } from "./views/timeline.tsx";
 import { Caption, SourceCitation } from "./views/caption.tsx";
+import { createShortcuts } from "./state/shortcuts.ts";
 
 /**
  * Renders the whole web UI. If `children` are given, the advanced view shows them instead of the
@@ -76,6 +77,7 @@ export function App(
 
 /** Returns a function that removes the listeners. */
 function installListeners(stage: PageState): () => void {
+  const shortcuts = createShortcuts(stage);
   const stop = new AbortController();
   const options = { signal: stop.signal };
   addEventListener("keydown", (event) => {
@@ -92,7 +94,7 @@ function installListeners(stage: PageState): () => void {
     // Otherwise, leave these keys to the browser, which scrolls the page.
     const isSlide = stage.view.value === "scene" && (!stage.isReport || stage.isPresenting.value);
     if (key.startsWith("Page") && !isSlide) return;
-    const act = stage.keys[key];
+    const act = shortcuts[key];
     if (act === undefined || (stage.view.value === "stories" && /^( |Arrow|Home|End)/.test(key))) {
       return;
     }

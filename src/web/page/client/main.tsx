@@ -7,7 +7,8 @@ import type { CompressedPageData, PageData } from "../write_page.ts";
 import { parseFragment, syncUrl } from "./state/url_fragment.ts";
 import { App } from "./app.tsx";
 import { SavedRunSource, SimulatedSource } from "./state/simulated_source.ts";
-import { isSameRun, PageState } from "./state/page_state.ts";
+import { PageState } from "./state/page_state.ts";
+import { isSameRun } from "./state/page_location.ts";
 
 const start = readJson<PageData>("start");
 const { stories, opening }: CompressedPageData = await readPacked("stock").json();

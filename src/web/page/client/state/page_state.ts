@@ -3,39 +3,20 @@
 import { batch, computed, effect, type ReadonlySignal, type Signal, signal } from "@preact/signals";
 import { compareNatural } from "../../../../actors/util/text.ts";
 import type { TraceLine } from "../../../../lab/run/mod.ts";
-import { createTimedFault, FAULT_OFFERS, type FaultOffer, HEAL } from "../../fault_offers.ts";
+import { createTimedFault, FAULT_OFFERS, type FaultOffer } from "../../fault_offers.ts";
 import type { ActiveFault } from "../../history/active_faults.ts";
 import { findKeyEvent, getCausalChain } from "../../history/causes.ts";
 import type { Message } from "../../history/messages.ts";
 import { isGuess } from "../../history/steps.ts";
 import type { ManualFault, RunSpec, Source, Story } from "../../source.ts";
-import type { Point } from "../diagram/geometry.ts";
 import { Player } from "./player.ts";
+import { isSameRun, type PageLocation, UndoHistory, type View } from "./page_location.ts";
 
 /**
  * The duration of the next injected fault in milliseconds. Empty means until it is healed. With
  * `default`, the supervisor ends a crash, and other faults last until they are healed.
  */
 export type FaultDuration = "default" | "" | "200" | "1000" | "3000";
-
-/**
- * The views of the page: the simple view (`scene`), the advanced view (`desk`), the story gallery
- * (`stories`) and the side-by-side comparison (`pair`).
- */
-export const VIEWS = ["scene", "desk", "stories", "pair"] as const;
-type View = typeof VIEWS[number];
-
-/** The part of the page state that a URL encodes and that undo restores. */
-export interface PageLocation {
-  readonly spec: RunSpec;
-  /** The playback position in milliseconds. Defaults to the beginning of the run. */
-  readonly t?: number | undefined;
-  readonly isRunning: boolean;
-  readonly view?: View | undefined;
-  readonly zoom?: number | undefined;
-  readonly picked?: number | undefined;
-  readonly drawn?: readonly [Point, Point] | undefined;
-}
 
 interface PageStateOptions {
   /** The page's home (default) run, which plays if the URL does not specify a run. */
@@ -45,16 +26,6 @@ interface PageStateOptions {
   readonly isReport?: boolean;
   /** The playback position and view that the page shows first. */
   readonly first?: Omit<PageLocation, "spec"> | undefined;
-}
-
-type LocationStack = Signal<readonly PageLocation[]>;
-
-function push(stack: LocationStack, location: PageLocation): void {
-  stack.value = [...stack.value, location];
-}
-
-export function isSameRun(a: RunSpec, b: RunSpec): boolean {
-  return a.text === b.text && a.seed === b.seed && !a.without === !b.without;
 }
 
 /**
@@ -123,9 +94,7 @@ export class PageState {
   onNavigate: (before: PageLocation) => void = () => {};
   /** Makes the view follow a running cluster. Undefined for a simulation. */
   returnToPresent: (() => void) | undefined;
-  /** The undo and redo stacks. The last entry is restored first. */
-  readonly undoStack: LocationStack = signal([]);
-  readonly redoStack: LocationStack = signal([]);
+  readonly changes: UndoHistory = new UndoHistory();
   #queue: Promise<void> = Promise.resolve();
   /**
    * Whether playback was running before it was paused automatically. Opening a details popover or
@@ -191,7 +160,7 @@ export class PageState {
   switchView(view: View): void {
     const before = this.view.value;
     if (view === before || this.source.can.onlyReplay) return;
-    this.#closeCard();
+    this.closeCard();
     const location = this.source.scenarios && this.location;
     if (view === "stories") this.#pause();
     // Playback may be waiting for the user to read a caption. The advanced view (`desk`) never
@@ -226,7 +195,7 @@ export class PageState {
   }
 
   /** Closes the open details card, and resumes playback if opening the card paused it. */
-  #closeCard(): void {
+  closeCard(): void {
     if (this.card.value === undefined) return;
     this.card.value = undefined;
     if (this.#wasPlaying) this.player.setPlaying(true);
@@ -241,20 +210,20 @@ export class PageState {
     if (step !== undefined && isGuess(step)) {
       this.#guess.value = { peer, t: step.t };
       this.player.nextStep();
-    } else if (this.view.value === "desk") this.#togglePeerSelection(peer);
-    else if (this.card.value === peer) this.#closeCard();
+    } else if (this.view.value === "desk") this.togglePeerSelection(peer);
+    else if (this.card.value === peer) this.closeCard();
     else this.openCard(peer);
   }
 
   /** Closes the open details popover, or else continues playback from the current caption. */
   clickBackground(): void {
     const step = this.player.step.value;
-    if (this.card.value !== undefined) this.#closeCard();
+    if (this.card.value !== undefined) this.closeCard();
     else if (step !== undefined && !isGuess(step)) this.nextStep();
   }
 
   nextStep(): void {
-    this.#closeCard();
+    this.closeCard();
     this.player.nextStep();
   }
 
@@ -264,7 +233,7 @@ export class PageState {
   }
 
   /** Adds the peer with the index `peer` to the targets of the next fault, or removes it. */
-  #togglePeerSelection(peer: number): void {
+  togglePeerSelection(peer: number): void {
     // The user can select a peer with a number key before the list of peers has loaded. In that
     // case, assume the default IDs `peer-1`, `peer-2` and so on.
     const id = (this.player.loaded.value?.run.peers ?? { [peer]: `peer-${peer + 1}` })[peer];
@@ -392,8 +361,7 @@ export class PageState {
   // ------------------------------------------------------------ switching scenarios
 
   #recordChange(before: PageLocation): void {
-    push(this.undoStack, before);
-    this.redoStack.value = [];
+    this.changes.record(before);
     this.onNavigate(before);
   }
 
@@ -430,34 +398,6 @@ export class PageState {
     });
   }
 
-  /** Returns the next story in the gallery's order, or undefined if there is none. */
-  nextStory(): Story | undefined {
-    const at = this.stories.indexOf(this.story.peek()!);
-    return at < 0 ? undefined : this.stories[at + 1];
-  }
-
-  /**
-   * Whether playback is at the last caption that the scenario's author wrote. False if the user has
-   * injected a fault.
-   */
-  isAtStoryEnd(): boolean {
-    const { run, history } = this.player.loaded.peek() ?? {};
-    const step = this.player.step.peek();
-    return step?.isNote === true && run?.touched === undefined &&
-      history!.notes.length >= run!.notes!.length && step.t === this.player.steps.peek().at(-1)?.t;
-  }
-
-  /** Returns the main button that appears when a story ends, such as "Next story". */
-  findSequel(): readonly [label: string, action: () => void] {
-    if (this.player.loaded.peek()?.run.lesson?.isLacking) {
-      return ["Replay with the rule", () => this.play({ without: false })];
-    }
-    const next = this.nextStory();
-    return next === undefined
-      ? ["More stories", () => this.switchView("stories")]
-      : ["Next story", () => this.play(next)];
-  }
-
   /**
    * Shows the run and view that a URL describes. If the run is on top of the undo or redo stack, as
    * after the browser's Back or Forward button, the navigation counts as an undo or redo.
@@ -465,13 +405,7 @@ export class PageState {
   open(location: PageLocation): void {
     this.#enqueue(() => {
       const now = this.location;
-      if (!isSameRun(now.spec, location.spec)) {
-        const from = [this.undoStack, this.redoStack].find(({ value }) =>
-          value.length > 0 && isSameRun(value.at(-1)!.spec, location.spec)
-        );
-        if (from !== undefined) from.value = from.value.slice(0, -1);
-        push(from === this.undoStack ? this.redoStack : this.undoStack, now);
-      }
+      if (!isSameRun(now.spec, location.spec)) this.changes.follow(now, location.spec);
       this.#navigate(location);
     });
   }
@@ -493,20 +427,18 @@ export class PageState {
   }
 
   undo(): void {
-    this.#restoreFrom(this.undoStack, this.redoStack);
+    this.#restoreFrom("undo");
   }
 
   redo(): void {
-    this.#restoreFrom(this.redoStack, this.undoStack);
+    this.#restoreFrom("redo");
   }
 
-  /** Restores the last state on the stack `from`, and pushes the current state onto `to`. */
-  #restoreFrom(from: LocationStack, to: LocationStack): void {
+  #restoreFrom(stack: "undo" | "redo"): void {
     this.#enqueue(() => {
-      const [now, next] = [this.location, from.value.at(-1)];
+      const now = this.location;
+      const next = this.changes.take(stack, now);
       if (next === undefined) return;
-      from.value = from.value.slice(0, -1);
-      push(to, now);
       const view = now.view === "desk" ? "desk" : "scene";
       this.#navigate({
         ...next,
@@ -517,53 +449,4 @@ export class PageState {
       this.onNavigate(now);
     });
   }
-
-  // ------------------------------------------------------------ keyboard shortcuts
-
-  #onArrowKey(direction: 1 | -1): void {
-    if (this.player.steps.value.length === 0) this.player.seekToEvent(direction);
-    else if (direction === 1) this.nextStep();
-    else this.player.previousStep();
-  }
-
-  /** The action for each keyboard shortcut, by `KeyboardEvent.key`. */
-  readonly keys: Readonly<Record<string, () => void>> = {
-    " ": () => this.player.step.value === undefined ? this.toggle() : this.nextStep(),
-    ArrowRight: () => this.#onArrowKey(1),
-    ArrowLeft: () => this.#onArrowKey(-1),
-    // A presentation remote sends only PageUp and PageDown. At the end of a scenario, PageDown
-    // therefore also triggers the main button, such as "Next story".
-    PageDown: () => this.isAtStoryEnd() ? this.findSequel()[1]() : this.#onArrowKey(1),
-    PageUp: () => this.#onArrowKey(-1),
-    Home: () => this.player.seek(this.player.guided.value ? this.player.beginning : -Infinity),
-    End: () => this.player.seek(Infinity),
-    "[": () => this.player.changeSpeed(-1),
-    "]": () => this.player.changeSpeed(1),
-    "+": () => this.zoom.value = Math.min(this.zoom.value * 2, 4096),
-    "=": () => this.zoom.value = Math.min(this.zoom.value * 2, 4096),
-    "-": () => this.zoom.value = Math.max(this.zoom.value / 2, 1),
-    "0": () => this.zoom.value = 1,
-    z: () => this.undo(),
-    y: () => this.redo(),
-    m: () => this.switchView(this.view.value === "desk" ? "scene" : "desk"),
-    l: () => this.setPresenting(!this.isPresenting.value),
-    "?": () => this.dialog.value = "help",
-    Escape: () => {
-      this.#closeCard();
-      this.selectedPeers.value = [];
-      this.picked.value = undefined;
-      if (this.isPresenting.value) this.setPresenting(false);
-      if (this.view.value === "stories" || this.view.value === "pair") this.switchView("scene");
-    },
-    ...Object.fromEntries(Array.from({ length: 9 }, (_, i) => [String(i + 1), () => {
-      const step = this.player.step.value;
-      if (step !== undefined && isGuess(step)) this.clickPeer(i);
-      else this.#togglePeerSelection(i);
-    }])),
-    ...Object.fromEntries(
-      [HEAL, ...Object.values(FAULT_OFFERS).flat()].flatMap((offer) =>
-        offer.key === undefined ? [] : [[offer.key, () => this.injectOffer(offer)]]
-      ),
-    ),
-  };
 }

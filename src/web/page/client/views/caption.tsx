@@ -15,6 +15,7 @@ import { Phrase, Problem } from "../phrase.tsx";
 import type { LoadedRun } from "../state/player.ts";
 import { epochColor } from "../diagram/ring.tsx";
 import type { PageState } from "../state/page_state.ts";
+import { findSequel, isAtStoryEnd } from "../state/story_end.ts";
 
 /** A caption with more characters than this uses a smaller font. */
 const LONG_CAPTION_LENGTH = 70;
@@ -186,7 +187,7 @@ function StepButtons({ stage, loaded: { run }, step }: StepProps): JSX.Element {
       </>
     );
   }
-  if (!stage.isAtStoryEnd()) {
+  if (!isAtStoryEnd(stage)) {
     return (
       <>
         <button key="main" type="button" class="big" onClick={onward}>
@@ -197,7 +198,7 @@ function StepButtons({ stage, loaded: { run }, step }: StepProps): JSX.Element {
     );
   }
   const { lesson } = run;
-  const [label, action] = stage.findSequel();
+  const [label, action] = findSequel(stage);
   return (
     <>
       <button key="main" type="button" class="big" onClick={action}>
@@ -287,7 +288,7 @@ function SuggestedFaults(
               <button type="button" class="plain" onClick={() => stage.switchView("pair")}>
                 Before and after
               </button>
-              {stage.undoStack.value.length > 0 && (
+              {stage.changes.undo.value.length > 0 && (
                 <button
                   type="button"
                   class="plain"

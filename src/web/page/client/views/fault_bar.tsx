@@ -50,7 +50,7 @@ export function FaultBar({ stage }: { readonly stage: PageState }): JSX.Element 
             <button
               type="button"
               title="undo the last change (z)"
-              disabled={stage.undoStack.value.length === 0}
+              disabled={stage.changes.undo.value.length === 0}
               onClick={() => stage.undo()}
             >
               undo
@@ -58,7 +58,7 @@ export function FaultBar({ stage }: { readonly stage: PageState }): JSX.Element 
             <button
               type="button"
               title="redo the last change (y)"
-              disabled={stage.redoStack.value.length === 0}
+              disabled={stage.changes.redo.value.length === 0}
               onClick={() => stage.redo()}
             >
               redo
