@@ -24,9 +24,13 @@ for (const kills of [false, true]) {
       await using system = await createSystem({ root, threads, onCrash: false });
       const { registry } = system;
       trial.watch(system);
+      let killed = 0;
       await trial.send(system, async () => {
         const owner = kills && trial.chance(0.2) && await registry.whereis(NAME);
-        if (owner) void system.kill(owner);
+        if (owner) {
+          killed++;
+          void system.kill(owner);
+        }
         await setImmediate();
       });
       // An ask on its way to a thread that exits is not repeated.
@@ -34,6 +38,7 @@ for (const kills of [false, true]) {
       await eventually("the sender's calls", () => via("sender").finish(NAME));
       await eventually("the test's calls", () => via(NAME).ping().then(() => true));
       await system.shutdown();
-      trial.check({ mayLose: kills });
+      // A real thread can be terminated after a tell has begun, but before its first statement.
+      trial.check({ mayLose: kills, uncounted: killed });
     }));
 }

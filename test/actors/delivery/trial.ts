@@ -71,7 +71,7 @@ export class Trial {
 
   /**
    * @param mayLose whether a kill or a shutdown may have cost a tell by name
-   * @param uncounted the number of tells that were reported without their methods
+   * @param uncounted the number of tells that may be neither in the log nor in a dead letter
    */
   check({ mayLose = false, uncounted = 0 } = {}) {
     const handled = readLog(this.log);
