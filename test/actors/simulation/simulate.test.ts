@@ -135,7 +135,7 @@ describe("a test world", () => {
     {
       await using world = await simulate({ seed: 1 });
       world.world.link("bank", "*", { loss: 1 });
-      world.world.partition(["main"], ["bnak"]);
+      world.world.link("main", "bnak", { blocked: true });
       world.world.disk("bakn").change({ failing: 1 });
       world.world.disk("banc").crash();
       await world.spawn(quiet, undefined, { name: "bank" });
@@ -146,7 +146,7 @@ describe("a test world", () => {
     process.off("warning", hear);
     assert.deepEqual(warnings, [
       'world.hang: no actor in that thread has a method "wriet"; expected "write"',
-      'world.partition: no actor or thread named "bnak" ever existed; expected "bank"',
+      'world.link: no actor or thread named "bnak" ever existed; expected "bank"',
       'world.disk: no actor or thread named "bakn" ever existed; expected "bank"',
       'world.disk: no actor or thread named "banc" ever existed; expected "bank"',
     ]);

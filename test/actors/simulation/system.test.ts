@@ -358,11 +358,11 @@ describe("world controls", () => {
     await b.ask.watch("a");
     a.tell.say("b", "one");
     await system.world.advance(20);
-    system.world.partition(["a"], ["b"]);
+    system.faults.partition([["a"], ["b"]]);
     a.tell.say("b", "two");
     await system.world.advance(20);
     assert.deepEqual(await b.ask.heard(), ["one"]);
-    system.world.heal();
+    await system.faults.undoAll();
     a.tell.say("b", "three");
     await system.world.advance(20);
     assert.deepEqual(await b.ask.heard(), ["one", "three"]);
@@ -370,7 +370,7 @@ describe("world controls", () => {
     a.tell.say("b", "four");
     await system.world.advance(20);
     assert.deepEqual(await b.ask.heard(), ["one", "three"]);
-    system.world.heal();
+    system.world.link("a", "b", { held: false });
     await system.world.advance(20);
     assert.deepEqual(await b.ask.heard(), ["one", "three", "four"]);
     system.world.crash(a);

@@ -16,9 +16,9 @@ function simulated(options: object, others: readonly string[]): Deploy {
       registries: [sim.registry],
       isolate(machine) {
         const rest = others.filter((other) => other !== machine).map((other) => `cron/${other}`);
-        sim.world.partition([`cron/${machine}`], rest);
+        sim.faults.partition([[`cron/${machine}`], rest]);
       },
-      heal: () => sim.world.heal(),
+      heal: () => void sim.faults.undoAll(),
       until: (what, holds) => sim.world.until(what, holds),
       shutdown: () => sim.system.shutdown(),
       [Symbol.asyncDispose]: () => sim.close(),

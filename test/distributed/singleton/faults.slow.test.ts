@@ -38,7 +38,11 @@ async function inject(
   }
   // The monotonic clock stops during a suspension, and the time of day does not.
   if (isHeld && fault === "suspend") world.clock(victim, { rate: 1e-6, wall: ms });
-  if (fault === "partition" || fault === "suspend") world.partition([victim], others);
+  // Unlike `faults.partition()`, `link()` also accepts a thread that has not started yet.
+  for (const other of fault === "partition" || fault === "suspend" ? others : []) {
+    world.link(victim, other, { blocked: true });
+    world.link(other, victim, { blocked: true });
+  }
   if (fault === "one-way") { for (const other of others) world.link(other, victim, { loss: 1 }); }
   if (fault === "loss") world.link("*", "*", { loss: 0.3, duplication: 0.1 });
   const crashed = fault === "restart all"
@@ -53,7 +57,7 @@ async function inject(
   if (isHeld) world.resume(victim);
   // A machine that wakes up needs a moment to reconnect.
   if (fault === "suspend") await world.advance(100);
-  world.heal();
+  world.link("*", "*", { blocked: false, loss: 0, duplication: 0 });
 }
 
 type Form = "voters" | "lease";

@@ -89,7 +89,7 @@ test("epochs keep rising when the simulated store crashes and loses its data", a
   const epoch = await t.cron.ask.epoch();
   const { machine } = await t.leader() ?? assert.fail("no leader");
   // The holder does not learn of the loss, so no other machine may lead until its lease expires.
-  t.sim.world.partition([`cron/${machine}`], ["cron/store"]);
+  t.sim.faults.partition([[`cron/${machine}`], ["cron/store"]]);
   t.sim.world.crash("cron/store");
   await t.sim.until("a successor", () => t.journal.highest > epoch);
 });
