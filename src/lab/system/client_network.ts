@@ -97,8 +97,10 @@ export class ClientNetwork implements Disposable {
     const rule = fault.verb === "link" ? linkRule : { blocked: true };
     const active = { directions: listFaultDirections(fault, listServers(actors)), rule };
     const endRest = await injectRest(omitClients(fault, actors));
-    this.#active.add(active);
-    this.#updateLinks();
+    if (active.directions.flat(2).some(isClientName)) {
+      this.#active.add(active);
+      this.#updateLinks();
+    }
     const endOwn = (): void => {
       if (this.#active.delete(active)) this.#updateLinks();
     };

@@ -36,6 +36,9 @@ interface FaultRunnerOptions {
   at(time: number, fn: () => void): Disposable;
 }
 
+/** The reason of every abort. The default reason, an error with a stack trace, is slow to create. */
+const UNDONE = "the fault was undone";
+
 /** A fault that is being injected or is still active. */
 interface ActiveFault {
   readonly fired: Writable<FiredFault>;
@@ -220,7 +223,7 @@ export class FaultRunner implements HeldDown {
     // Record when the undo was requested, not when it completed. A replay requests the undo at the
     // recorded time, so it then matches this run.
     const now = roundToGrid(this.#options.now());
-    lasting.undoing.abort();
+    lasting.undoing.abort(UNDONE);
     try {
       const end = await ending;
       if (end === undefined) return false;
