@@ -57,6 +57,12 @@ export interface SimulationOptions
    * `simulate`, `everySeed` and `everyCrash`, where the default is `true`.
    */
   readonly freshModules?: boolean;
+  /**
+   * Whether the actors are meant for a network that duplicates and reorders messages. Random faults
+   * then include `duplicate` and `reorder` by default. A tell by name that is on its way when its
+   * receiver's thread exits reaches the successor, if one runs by then. Default: `false`.
+   */
+  readonly unorderedLinks?: boolean;
   /** Called with one line of text for every event. The lines are identical on Node and Deno. */
   readonly onTrace?: (line: string) => void;
 }

@@ -72,7 +72,10 @@ describe("everySeed() with random faults", () => {
       await summaryOf(["crash"]),
       /Injected faults: \d+ crash\.\n[^]*Never crashed, because unsupervised: loner\./,
     );
-    assert.match(await summaryOf({ neverCrash: ["echo"] }), /: \d+ pause\.\n.*no actor crashed/);
+    assert.match(
+      await summaryOf({ neverCrash: ["echo"] }),
+      /: \d+ pause, \d+ clock\.\n.*no actor crashed/,
+    );
   });
 
   costly.test("names what never crashed after a message, and spares the keys in neverCrash", async (t) => {

@@ -42,6 +42,10 @@ export const root: SystemModule["root"] = ({ params }) => {
   );
 };
 
+export const options: SystemModule["options"] = ({ params }) => ({
+  maxClockDrift: Number(params["drift"] ?? 0),
+});
+
 export const checks: SystemModule["checks"] = {
   safe: async ({ registry }) => !await registry.via<Holder>("holder").ask.wasMisled(),
 };

@@ -28,29 +28,77 @@ test("fuzzing finds a lease on the wall clock by default, and the record repeats
 
 test("a lease on the monotonic clock passes, and no call overtakes another", async () => {
   const seen = new Set<string>();
-  for await (const { verdict, fired, seed } of fuzzLeases("{}", 40)) {
+  for await (const { verdict, fired, seed } of fuzzLeases("{}", 60)) {
     assert.notEqual(verdict, "fail", `seed ${seed}`);
-    for (const { verb, with: { only, loss, skew } } of fired) {
-      if (only !== undefined) seen.add(`${loss ? "lose" : "delay"} ${only}`);
+    for (const { verb, with: { only, loss, skew, rate, ordered, unsynced } } of fired) {
+      if (only !== undefined) seen.add(loss ? "lose" : `delay, ordered: ${ordered}`);
+      if (unsynced !== undefined) seen.add(`unsynced: ${unsynced}`);
+      assert.equal(rate, undefined);
       if (verb === "clock") seen.add(Number(skew) < 0 ? "back" : "ahead");
     }
   }
-  assert.deepEqual([...seen].sort(), ["ahead", "back", "lose log", "lose renew"]);
+  assert.deepEqual([...seen].sort(), [
+    "ahead",
+    "back",
+    "delay, ordered: true",
+    "lose",
+    "unsynced: lost",
+  ]);
 });
 
-test("the calls of one method are held if the links may reorder", async () => {
+test("the calls of one method are overtaken if the links may reorder", async () => {
   for await (const { fired } of fuzzLeases("{}", 60, ["reorder"])) {
-    if (fired.some(({ with: { only, held } }) => only !== undefined && held === true)) return;
+    if (fired.some(({ with: { only, delay, ordered } }) => only && delay && !ordered)) return;
   }
-  assert.fail("no seed held the calls of a method");
+  assert.fail("no seed delayed the calls of a method");
 });
 
-test("everySeed sets wall clocks wrong if it is asked to", async () => {
+test("clocks drift by the bound that the module states, with one fault for each thread", async () => {
+  const rates = new Set<unknown>();
+  for await (const { fired } of fuzzLeases("{ drift: 0.25 }", 10)) {
+    const drifts = fired.filter(({ with: { rate } }) => rate !== undefined);
+    for (const drift of drifts) rates.add(drift.with["rate"]);
+    assert.equal(new Set(drifts.flatMap(({ peers }) => peers)).size, drifts.length);
+  }
+  assert.deepEqual([...rates].sort(), [0.75, 1.25]);
+  await assert.rejects(fuzzLeases("{ drift: 1 }", 1).next(), /maxClockDrift/);
+});
+
+test("everySeed makes timers fast only within maxClockDrift", async () => {
+  const search = (maxClockDrift: number, most: number) =>
+    everySeed(12, async (world) => {
+      await world.advance(300);
+      const { length } = await world.registry.via<{ read(): number[] }>("ledger").ask.read();
+      assert.ok(length <= most, "too many ticks");
+    }, { root: createRoot({}), faults: { kinds: ["clock"], maxClockDrift }, onDone() {} });
+  await search(0, 31);
+  await search(0.25, 39);
+  await assert.rejects(search(0.25, 31), /too many ticks[^]*run the clock of writer at 1\.25/);
+});
+
+test("everySeed duplicates messages only with unorderedLinks", async () => {
+  const search = (unorderedLinks: boolean) =>
+    everySeed(40, async (world) => {
+      await world.advance(300);
+      await world.calm();
+      const times = await world.registry.via<{ read(): number[] }>("ledger").ask.read();
+      assert.ok(times.every((time, i) => time !== times[i + 1]));
+    }, {
+      root: createRoot({}),
+      unorderedLinks,
+      faults: { neverCrash: ["ledger", "writer"], maxDuration: 100 },
+      onDone() {},
+    });
+  await search(false);
+  await assert.rejects(search(true), /duplicate .*messages/);
+});
+
+test("everySeed sets wall clocks wrong by default", async () => {
   const search = everySeed(30, async (world) => {
     await world.advance(300);
     await world.calm();
     const times = await world.registry.via<{ read(): number[] }>("ledger").ask.read();
     assert.deepEqual(times, times.toSorted((a, b) => a - b), "time went back");
-  }, { root: createRoot({}), faults: { kinds: ["clock"], maxDuration: 100 }, shrink: false });
+  }, { root: createRoot({}), faults: { maxDuration: 100 }, shrink: false });
   await assert.rejects(search, /time went back[^]*set the wall clock of writer/);
 });

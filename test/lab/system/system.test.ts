@@ -126,7 +126,7 @@ test("parseScenario() imports a module only if it is given a folder", async () =
 test("a run of fuzzSchedule() injects the requested kinds, and its fired faults replay it", async () => {
   const scenario = await parse(LOSES_WRITES);
   const cases = [
-    [undefined, ["crash", "link", "partition", "pause"]],
+    [undefined, ["clock", "crash", "link", "partition", "pause"]],
     [["slow", "disk", "link"], ["disk", "link", "slow"]],
   ] as const;
   for (const [faults, expected] of cases) {

@@ -11,7 +11,10 @@ import {
   type SeriesSetting,
 } from "./series_setting.ts";
 
-type Range = readonly [least: number, greatest: number];
+export type Range = readonly [least: number, greatest: number];
+
+/** A delay outlasts its fault, and `world.calm()` waits only 30 s for messages. */
+export const MAX_DELAY_MS = 15_000;
 
 /** The fraction of the bad networks in which only some links are slow. */
 const SLOW_LINKS_SHARE = 0.7;
@@ -39,6 +42,11 @@ export function drawJitter(random: Random, setting: SeriesSetting, factors: Rang
     ? pick(random, short)
     : logUniform(random, Math.ceil(longest / 16), longest);
   return Math.min(maxDuration, Math.ceil(scale * drawWithin(random, factors)));
+}
+
+/** Returns a fixed delay for messages, as a multiple of one of the actors' timers. */
+export function drawDelay(random: Random, setting: SeriesSetting, factors: Range): number {
+  return Math.min(MAX_DELAY_MS, drawJitter(random, setting, factors));
 }
 
 function drawWithin(random: Random, [least, greatest]: Range): number {

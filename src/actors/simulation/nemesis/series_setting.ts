@@ -19,14 +19,22 @@ export interface SeriesSetting {
   readonly targets: ReadonlyMap<RandomFaultKind, readonly FaultTarget[]>;
   readonly neverCrash: readonly string[];
   readonly maxDuration: number;
-  /** Whether messages may overtake each other. */
-  readonly mayReorder: boolean;
+  readonly maxClockDrift: number;
 }
 
 /** Returns the faults that begin just before an event, which occurs at the virtual time `now`. */
 export type FaultSeries = (moment: Moment, now: number) => readonly FaultAction[];
 
 export const NONE: readonly FaultAction[] = [];
+
+/** Returns the name of an actor on `thread` that a fault of this kind can strike. */
+export function findTargetOn(
+  { targets }: SeriesSetting,
+  kind: RandomFaultKind,
+  thread: Moment["thread"],
+): string | undefined {
+  return targets.get(kind)?.find((actor) => actor.thread === thread)?.name;
+}
 
 /** Returns the number of faults that the densest series is expected to have. */
 export function countDensestSeries({ moments }: Profile): number {

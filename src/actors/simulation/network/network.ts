@@ -183,6 +183,8 @@ export interface NetworkMessage {
   readonly envelopes: Envelope[];
   readonly from: NodeId;
   readonly to: NodeId;
+  /** The sequence number of the event in which an actor's message was sent. */
+  readonly sentIn?: number;
 }
 
 /** The link from one thread to another, and the latest batch of messages on it. */

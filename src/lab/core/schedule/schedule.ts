@@ -118,8 +118,8 @@ export const SYSTEM_FUZZ_KINDS = {
   link: ["delay", "loss"],
   slow: ["pause"],
   disk: ["pause"],
-  duplicate: ["loss"],
-  reorder: ["delay"],
+  duplicate: ["duplicate"],
+  reorder: ["reorder"],
 } as const;
 
 /** A kind of fault that the fuzzer can inject into a user's system. */

@@ -80,7 +80,7 @@ const linkFault = z.strictObject(Object.fromEntries(
     name,
     (typeof usual === "boolean" ? z.boolean() : z.number().nonnegative()).optional(),
   ]),
-)).extend({ only: z.array(id).optional() });
+)).extend({ only: z.array(id).optional(), ordered: z.boolean().optional() });
 const linksFault = z.discriminatedUnion("verb", [
   z.strictObject({ verb: z.literal("link"), from: peers, to: peers, fault: linkFault }),
   z.strictObject({

@@ -9,6 +9,6 @@ import type {
 } from "../../../../src/p2p/cluster/api.ts";
 
 type Same<A, B> = [Required<A>, Required<B>] extends [Required<B>, Required<A>] ? true : false;
-true satisfies Same<Omit<LinkFault, "only">, DetailsOf<"link">>;
+true satisfies Same<Omit<LinkFault, "only" | "ordered">, DetailsOf<"link">>;
 true satisfies Same<DiskFault, DetailsOf<"disk">>;
 true satisfies Same<ClockFault, DetailsOf<"clock">>;

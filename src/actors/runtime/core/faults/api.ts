@@ -26,6 +26,11 @@ export interface LinkFault {
    * use the names of messages, such as `heartbeat`. Default: all messages.
    */
   readonly only?: readonly string[];
+  /**
+   * With `only`, whether later messages wait behind a delayed call instead of overtaking it. It
+   * cannot be combined with `held`. Default: `false`.
+   */
+  readonly ordered?: boolean;
 }
 
 /** A fault on the disk of an actor or peer. Omitted fields have no effect. */

@@ -24,7 +24,7 @@ export type Traffic = Call | "ordinary" | "reliable" | "credit";
 
 /** The combined faults that apply to one message. */
 export interface MessageRule extends LinkRule {
-  /** Set if a fault with `only` delays the message. See {@linkcode ArrivalOrder}. */
+  /** Set if a fault with `only` lets others overtake the message. See {@linkcode ArrivalOrder}. */
   readonly lane?: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export function ruleFor(link: LinkRule, traffic: Traffic): MessageRule {
   if (traffic === "ordinary" || !link.selective?.length) return link;
   const selectors = selectorsOf(traffic);
   const faults = link.selective.filter(({ only }) => only!.some((it) => selectors.includes(it)));
-  const delaying = faults.filter(({ delay, jitter }) => delay || jitter);
+  const delaying = faults.filter(({ delay, jitter, ordered }) => (delay || jitter) && !ordered);
   const lane = delaying.length === 0 ? undefined : delaying.map(({ only }) => only).join(" ");
   return { ...sumOf("link", [link, ...faults]), lane };
 }
