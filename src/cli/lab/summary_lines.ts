@@ -3,10 +3,9 @@
 import { basename } from "node:path";
 import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
 import type { Verdict } from "../../lab/run/mod.ts";
-import type { VerdictFile } from "../../lab/run_folder/mod.ts";
 import { isExpectedFailure } from "../../lab/run_folder/overall.ts";
 import type { Schedule } from "../../lab/scenario/mod.ts";
-import type { CheckSummary, Summary } from "../../lab/summary/mod.ts";
+import { type CheckSummary, type Summary, verdictOfCounts } from "../../lab/summary/mod.ts";
 import {
   describeEvidence,
   describeUncertainty,
@@ -17,13 +16,12 @@ import {
   markLowerBound,
   type StatValue,
 } from "../../lab/core/statistics/mod.ts";
-import { verdictOfCounts } from "../../lab/summary/mod.ts";
 import { applyInvocationToLine } from "../invocation.ts";
 import type { Style } from "../io.ts";
 import { displayWidth, padEnd, padStart } from "../text/columns.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
-import { countSkippedRuns } from "../../lab/run_folder/layout.ts";
+import { countSkippedRuns, type VerdictFile } from "../../lab/run_folder/layout.ts";
 
 interface SummaryInput {
   readonly schedule: Schedule;

@@ -6,8 +6,7 @@ import { FileContents } from "../../actors/simulation/disk/file_contents.ts";
 import { createSimulatedCluster } from "../../p2p/cluster/simulated_cluster.ts";
 import { mutantPeer } from "../election/mutants/mod.ts";
 import type { GeneratedFile } from "./generated_file.ts";
-import type { Stage, StageOptions } from "./stage.ts";
-import { latencyOf, toClusterSettings } from "./stage.ts";
+import { latencyOf, type Stage, type StageOptions, toClusterSettings } from "./stage.ts";
 
 export async function openSimulatedStage(options: StageOptions): Promise<Stage> {
   const { plan, files } = options;

@@ -1,8 +1,7 @@
 // Simulates users during a run by making peers arrive, download, search, change files and leave.
 
 import type { Writable } from "../core/faults/fired_faults.ts";
-import type { Random, SystemEvent } from "../../actors/mod.ts";
-import { toError } from "../../actors/mod.ts";
+import { type Random, type SystemEvent, toError } from "../../actors/mod.ts";
 import type { SeenDownload } from "./checks/observations.ts";
 import { checkSafeName } from "../../p2p/sharing/safe_name.ts";
 import { checkLimits, type TransferLimits } from "../../p2p/peer/args.ts";

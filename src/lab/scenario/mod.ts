@@ -10,5 +10,4 @@ export { readScenario } from "./read_scenario.ts";
 export { type Problem, problemLines, ScenarioError } from "../core/schedule/problem.ts";
 export { toSchedule } from "./to_schedule.ts";
 export type { ScenarioFile } from "./scenario_file.ts";
-export { toFile } from "./to_file.ts";
-export { type WriteOptions, writeYaml } from "./to_file.ts";
+export { toFile, type WriteOptions, writeYaml } from "./to_file.ts";

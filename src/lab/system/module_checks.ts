@@ -7,8 +7,8 @@ import type { Experiment } from "../core/experiment.ts";
 import type { PlannedCheck } from "../core/schedule/schedule.ts";
 import type { SystemModule, SystemRun } from "./api.ts";
 import { resultFromError, resultFromReturnValue } from "./checks.ts";
-import type { SystemHost } from "./host.ts";
 import type { TracedHistory } from "./traced_history.ts";
+import type { SystemSubject } from "./system_subject.ts";
 
 /** How often the run checks for recovery, and retries each `eventually` check. */
 export const POLL_INTERVAL_MS = 50;
@@ -16,22 +16,16 @@ export const POLL_INTERVAL_MS = 50;
 /** The time that one call of a module's check may take. */
 const CHECK_TIMEOUT_MS = 60_000;
 
-interface CheckedSystem {
-  readonly host: SystemHost;
-  readonly halted: Promise<void>;
-  readonly isHalted: boolean;
-}
-
 export class ModuleChecks {
   readonly #run: Experiment;
-  readonly #subject: CheckedSystem;
+  readonly #subject: SystemSubject;
   readonly #module: SystemModule;
   readonly #context: SystemRun;
   readonly #history: TracedHistory;
 
   constructor(
     run: Experiment,
-    subject: CheckedSystem,
+    subject: SystemSubject,
     module: SystemModule,
     context: SystemRun,
     history: TracedHistory,

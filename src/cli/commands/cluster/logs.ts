@@ -1,7 +1,6 @@
 // `troupe logs`: prints the logs of peers, filtered and in readable form.
 
-import type { Command } from "commander";
-import { InvalidArgumentError, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { FaultDescriptions } from "../../../p2p/cluster/events/narrate.ts";

@@ -1,7 +1,6 @@
 // The fault actions of multi-machine fuzzing, and the generation of a fault schedule from a seed.
 
-import type { Random } from "../../../actors/mod.ts";
-import { keyedRandom } from "../../../actors/mod.ts";
+import { keyedRandom, type Random } from "../../../actors/mod.ts";
 import { peerIds } from "../../../p2p/cluster/targets.ts";
 
 /** The names of two machines. */

@@ -19,8 +19,7 @@ import { peerName } from "../../../p2p/peer/directory.ts";
 import { SIMULATION_EPOCH_MS } from "../../../actors/simulation/thread_loop.ts";
 import { SimulatedWorld } from "../../../actors/simulation/system.ts";
 import { peerOf, uriOf } from "../../../distributed/voter/voter_id.ts";
-import type { Violation } from "../../election/invariants/mod.ts";
-import { SystemEventFeed, TraceChecker } from "../../election/invariants/mod.ts";
+import { SystemEventFeed, TraceChecker, type Violation } from "../../election/invariants/mod.ts";
 import { GenerationFeeds } from "../../election/invariants/system_events.ts";
 
 const GATEWAY = "troupe.gateway";

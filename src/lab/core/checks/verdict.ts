@@ -1,40 +1,35 @@
 // Computes the verdict of a run from the results of its checks.
 
 import { pluralize } from "../../../actors/util/text.ts";
-import type { CheckResult, FiredFault, Verdict } from "../results/run_result.ts";
+import type { CheckResult, FiredFault, RunResult, Verdict } from "../results/run_result.ts";
 import type { PlannedCheck, Schedule, Trigger } from "../schedule/schedule.ts";
 
 /**
  * Makes a run inconclusive if a planned fault was never injected or could not act, because such a
  * run proves nothing about that fault. This check runs even if the scenario does not list it.
  */
-const faultsFiredCheck = {
-  name: "faults-fired",
-  evaluate(
-    schedule: Schedule,
-    fired: readonly FiredFault[],
-    idle: readonly string[],
-  ): Omit<CheckResult, "check"> {
-    const failed = fired.filter((fault) => fault.failed !== undefined);
-    const never = schedule.faults.filter(({ id, verb }) =>
-      verb !== "undo" &&
-      !fired.some(({ planned, failed }) => planned === id && failed === undefined)
-    );
-    if (never.length + idle.length === 0) {
-      return {
-        verdict: "pass",
-        message: `${pluralize(fired.length - failed.length, "fault")} injected`,
-      };
-    }
-    const why = never.map(({ id, verb, when }) => {
-      const error = failed.find(({ planned }) => planned === id)?.failed;
-      return `${id} (${verb}) ${
-        error === undefined ? `never fired${describeMissingEvent(when)}` : `failed: ${error}`
-      }`;
-    });
-    return { verdict: "inconclusive", message: [...why, ...idle].join("; ") };
-  },
-};
+function checkFaultsFired(
+  schedule: Schedule,
+  fired: readonly FiredFault[],
+  idle: readonly string[],
+): CheckResult {
+  const check = "faults-fired";
+  const failed = fired.filter((fault) => fault.failed !== undefined);
+  const never = schedule.faults.filter(({ id, verb }) =>
+    verb !== "undo" && !fired.some(({ planned, failed }) => planned === id && failed === undefined)
+  );
+  if (never.length + idle.length === 0) {
+    const message = `${pluralize(fired.length - failed.length, "fault")} injected`;
+    return { check, verdict: "pass", message };
+  }
+  const why = never.map(({ id, verb, when }) => {
+    const error = failed.find(({ planned }) => planned === id)?.failed;
+    return `${id} (${verb}) ${
+      error === undefined ? `never fired${describeMissingEvent(when)}` : `failed: ${error}`
+    }`;
+  });
+  return { check, verdict: "inconclusive", message: [...why, ...idle].join("; ") };
+}
 
 /** Returns a message suffix, or "" if the trigger is not an event. */
 export function describeMissingEvent(when: Trigger): string {
@@ -45,11 +40,6 @@ export function describeMissingEvent(when: Trigger): string {
   return nth > 1
     ? `: fewer than ${nth} ${event} events${which} occurred in time`
     : `: no ${event} event${which} occurred in time`;
-}
-
-interface Judgement {
-  readonly verdict: Verdict;
-  readonly checks: readonly CheckResult[];
 }
 
 export function isListed({ checks }: Schedule, name: string): boolean {
@@ -78,11 +68,8 @@ export function concludeChecks(
   schedule: Schedule,
   fired: readonly FiredFault[],
   idleFaults: readonly string[] = [],
-): Judgement {
-  const checks = [...results, {
-    check: faultsFiredCheck.name,
-    ...faultsFiredCheck.evaluate(schedule, fired, idleFaults),
-  }];
+): Pick<RunResult, "verdict" | "checks"> {
+  const checks = [...results, checkFaultsFired(schedule, fired, idleFaults)];
   const has = (verdict: Verdict): boolean => checks.some((check) => check.verdict === verdict);
   if (has("fail")) return { verdict: "fail", checks };
   return { verdict: has("inconclusive") ? "inconclusive" : "pass", checks };

@@ -101,7 +101,6 @@ interface SchemaNode {
   readonly additionalProperties?: SchemaNode | false;
   readonly items?: SchemaNode;
   readonly oneOf?: readonly SchemaNode[];
-  readonly anyOf?: readonly SchemaNode[];
   readonly const?: unknown;
   readonly description?: string;
   readonly type?: string;

@@ -15,14 +15,13 @@ export {
   markLowerBound,
   NO_INTERVAL_REASONS,
 } from "./format.ts";
-export { MIN_RUNS_FOR_INTERVAL, type Uncertainty } from "./intervals.ts";
+export { MIN_RUNS_FOR_INTERVAL } from "./intervals.ts";
 export {
   atLowerBounds,
   countSamples,
   FAILOVER,
   FAILOVER_PHASES,
   findMetric,
-  listMetricNames,
   listRecorded,
   type MeasuredRun,
   type Metric,
@@ -34,12 +33,4 @@ export {
   STAT_NAME,
   type Unit,
 } from "./metrics.ts";
-export {
-  boundsOf,
-  describeUnknownStat,
-  lookUpStat,
-  measureStat,
-  parseStat,
-  type Stat,
-  type StatValue,
-} from "./stat.ts";
+export { describeUnknownStat, lookUpStat, measureStat, parseStat, type StatValue } from "./stat.ts";

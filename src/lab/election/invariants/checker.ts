@@ -1,8 +1,7 @@
 // Dispatches each event of a run to the invariants that subscribe to it, and collects evidence for
 // violations.
 
-import type { PeerId } from "../../../distributed/election/mod.ts";
-import { majority, precedes } from "../../../distributed/election/mod.ts";
+import { majority, type PeerId, precedes } from "../../../distributed/election/mod.ts";
 import { ClaimVerifier } from "./claims.ts";
 import {
   epochsRise,

@@ -26,13 +26,14 @@ import {
   normalizeLocal,
   normalizeMessage,
 } from "./local_state.ts";
-import type {
-  Fault,
-  FaultBudget,
-  InvariantViolation,
-  Outcome,
-  Protocol,
-  Sent,
+import {
+  type Fault,
+  type FaultBudget,
+  type InvariantViolation,
+  type Outcome,
+  type Protocol,
+  type Sent,
+  uriOf,
 } from "./protocol.ts";
 import { describeLocal, labelOf } from "./describe.ts";
 
@@ -386,10 +387,6 @@ function joinLabels(a: () => string, b: () => string): () => string {
 function isSameState(a: State, b: State): boolean {
   for (const field in a) if (a[field as keyof State] !== b[field as keyof State]) return false;
   return true;
-}
-
-function uriOf(peer: PeerId): string {
-  return `peer://${peer}`;
 }
 
 /** Returns whether the model stores this message as in flight. */

@@ -5,7 +5,6 @@
  * @module
  */
 export * from "./protocol.ts";
-export { storyLines } from "./counterexample.ts";
-export type { VerifyReport } from "./counterexample.ts";
+export { storyLines, type VerifyReport } from "./counterexample.ts";
 export { Verification, verify } from "./verification.ts";
 export { invariantsOf, MODEL_INVARIANTS, type VerifyOptions } from "./verify_options.ts";

@@ -1,5 +1,7 @@
 // The interface between a protocol and the model checker, and the packed fault budget.
 
+import type { PeerId } from "../../../distributed/election/mod.ts";
+
 /** A sent message. It may be delivered at any later time, repeatedly, or never. */
 export interface Sent {
   readonly from: number;
@@ -95,4 +97,9 @@ export function packFaults(counts: Readonly<Record<Fault, number>>): PackedFault
 export function fitsBudget(used: PackedFaults, allowed: PackedFaults): boolean {
   return (used & 0xff) <= (allowed & 0xff) && (used & 0xff00) <= (allowed & 0xff00) &&
     (used & 0xff0000) <= (allowed & 0xff0000);
+}
+
+/** Returns the address of a peer in the models. */
+export function uriOf(peer: PeerId): string {
+  return `peer://${peer}`;
 }

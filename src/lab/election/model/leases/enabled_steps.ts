@@ -12,6 +12,7 @@ import {
   type VoterSetChange,
 } from "../../../../distributed/election/mod.ts";
 import { CURRENT_HEARTBEAT_SEQ, fixedRandom, NOW, withLateTimer } from "./clock.ts";
+import { uriOf } from "../protocol.ts";
 
 /** The steps that a peer can take, and the messages that other peers can receive from it. */
 export interface EnabledSteps {
@@ -166,10 +167,6 @@ export class StepEnumerator {
 
 const TIMER: Event = { kind: "timer", generation: 0 };
 const BUSY: Event = { kind: "busy" };
-
-export function uriOf(peer: PeerId): string {
-  return `peer://${peer}`;
-}
 
 function messageHeader({ settings, epoch, config }: State): Omit<Message, "kind"> {
   return {

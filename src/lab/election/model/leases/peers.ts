@@ -19,7 +19,7 @@ import {
 } from "../../../../distributed/election/mod.ts";
 import { checkStep } from "../local_rules.ts";
 import type { Envelope } from "../local_state.ts";
-import type { InvariantViolation } from "../protocol.ts";
+import { type InvariantViolation, uriOf } from "../protocol.ts";
 import { describeLocal, labelOf } from "../describe.ts";
 import {
   type Cause,
@@ -32,7 +32,6 @@ import {
   type StepBounds,
   StepEnumerator,
   toInFlight,
-  uriOf,
 } from "./enabled_steps.ts";
 import {
   afterTick,
