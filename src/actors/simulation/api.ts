@@ -176,10 +176,6 @@ export interface WorldControls {
    * @throws InvalidOptionError if a rule is invalid.
    */
   link(from: Where, to: Where, rules: Partial<LinkRules>): void;
-  /** Blocks all links between threads in different groups. @deprecated Use `faults.partition`. */
-  partition(...groups: readonly (readonly Where[])[]): void;
-  /** Removes all partitions and link faults. @deprecated Use `faults.undoAll`. */
-  heal(): void;
 
   /**
    * Simulates a machine crash by terminating the thread. The thread's disks can lose data that has

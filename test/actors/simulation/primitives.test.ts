@@ -214,10 +214,11 @@ describe("Network", () => {
   const post = (network: Network<string>, from: string, to: string): void =>
     void network.link(from, to).send(0, "m");
 
-  it("partitions groups in both directions, and heals", () => {
+  it("blocks existing and new links, and heals", () => {
     const { network, arrived } = seen();
     post(network, "a", "c");
-    network.partition([["a", "b"], ["c"]], 0);
+    network.change("a", "c", { blocked: true }, 0);
+    network.change("c", "b", { blocked: true }, 0);
     for (const [from, to] of [["a", "b"], ["a", "c"], ["c", "b"]] as const) post(network, from, to);
     assert.deepEqual(arrived, ["a>c m", "a>b m"]);
     network.heal(0);

@@ -295,7 +295,7 @@ describe("world.calm()", () => {
     }));
     const { ask } = await world.spawn(client, undefined, { name: "client" });
     const healthy = await ask.run();
-    world.world.partition(["client"], ["echo"]);
+    world.world.link("client", "echo", { blocked: true });
     world.world.link("echo", "*", { loss: 1 });
     world.world.hang("echo");
     world.world.slow("client", 500);

@@ -129,10 +129,6 @@ export class Network<T> {
     }
   }
 
-  partition(groups: readonly (readonly ThreadName[])[], now: number): void {
-    for (const [from, to] of crossGroupPairs(groups)) this.change(from, to, { blocked: true }, now);
-  }
-
   /** Ends all link faults, but keeps changed latencies. */
   clearFaults(now: number): void {
     for (const { from, to } of this.#listChanges(this.#changes.keys())) {
@@ -165,17 +161,6 @@ export class Network<T> {
 
 function pairKey(from: ThreadName, to: ThreadName): string {
   return `${from}>${to}`;
-}
-
-function* crossGroupPairs(
-  groups: readonly (readonly ThreadName[])[],
-): Iterable<readonly [ThreadName, ThreadName]> {
-  for (const group of groups) {
-    for (const other of groups) {
-      if (group === other) continue;
-      for (const from of group) for (const to of other) yield [from, to];
-    }
-  }
 }
 
 /** As on real threads, all envelopes that one thread sends to another during a single event. */
