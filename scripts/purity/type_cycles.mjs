@@ -11,7 +11,6 @@ const LARGE_CYCLES = new Map([
   ["src/actors/cell/actor_cell.ts", 13],
   ["src/keys/jobs/key_jobs.ts", 8],
   ["src/keys/keeper/keeper.ts", 12],
-  ["src/keys/router/router.ts", 10],
   ["src/p2p/cluster/context.ts", 9],
 ]);
 

@@ -1,5 +1,5 @@
-// What a node needs in order to run the actors of keys. The actor runtime does not import keys, so
-// `keys/setup/install.ts` installs these features.
+// Holds the code of keys, which `keys/setup/install.ts` installs. The actor runtime does not import
+// keys, and a program without keys does not load them.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
 import type { CellNode } from "../cell/cell_node.ts";
@@ -8,6 +8,7 @@ import type { LoadShedding } from "../cell/load_shedding.ts";
 import type { StateHome } from "../key_protocol/storage.ts";
 import type { NodeBase } from "./node_base.ts";
 
+/** What a node needs in order to run the actors of keys. Higher layers declare further parts. */
 export interface KeyFeatures {
   createShedder(base: NodeBase): LoadShedding;
   createDurability(node: CellNode, cell: ActorCell, home: StateHome): Durability;
@@ -21,7 +22,7 @@ export function setKeyFeaturesLoader(load: () => Promise<unknown>): void {
   loader = load;
 }
 
-/** Call this before a system starts. It loads nothing if the program has no access to keys. */
+/** Call this before a key starts, or before a simulation, which cannot wait for an import. */
 export async function loadKeyFeatures(): Promise<void> {
   if (installed === undefined) await loader?.();
 }
@@ -36,7 +37,7 @@ export function findKeyFeatures(): KeyFeatures | undefined {
 }
 
 /** @throws Error on a thread whose entry module runs only built-in actors */
-export function getKeyFeatures(): KeyFeatures {
-  if (installed !== undefined) return installed;
+export function getKeyFeatures<Part = KeyFeatures>(): Part {
+  if (installed !== undefined) return installed as Part;
   throw new Error("Keys cannot run on this thread. Choose another placement.");
 }

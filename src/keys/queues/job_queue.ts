@@ -7,7 +7,13 @@ import type { KeyedStorage } from "../router/storage.ts";
 import { actor, InvalidOptionError, refuse, type Registry } from "../../actors/mod.ts";
 import { checkKeys, checkNumber, checkOptions, COUNT, DELAY_RANGE } from "../../actors/validate.ts";
 import type { QueueLimits } from "./choice.ts";
-import { type QueueMethods, startQueueKey } from "./queue_key.ts";
+import type { QueueMethods, startQueueKey } from "./queue_key.ts";
+import { getKeyFeatures } from "../../actors/node/features.ts";
+
+/** The part of the key features that runs a queue. */
+export interface QueueFeature {
+  readonly startQueueKey: typeof startQueueKey;
+}
 
 const DEFAULT_CONCURRENCY = 100;
 /** A queue keeps its running jobs in memory, and one transaction can change all of them. */
@@ -85,7 +91,7 @@ export function jobQueue(spec: JobQueueSpec): JobQueue {
   }
   const start = actor((ctx, key: string) => {
     if (key !== QUEUE_KEY) refuse(`"${name}" is a queue, and has no keys. Use queueControl().`);
-    return startQueueKey(ctx, name, limits);
+    return getKeyFeatures<QueueFeature>().startQueueKey(ctx, name, limits);
   }, { interleaving: ["waitForReservation"] });
   // A ticket that is kept as failed would leave its job waiting forever.
   const child = keyed({ name, start, storage, maxAttempts: Infinity });

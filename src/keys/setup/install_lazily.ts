@@ -1,4 +1,4 @@
-// Installs keys when the first system starts, so that importing troupe does not load them.
+// Installs keys when the first one starts, so that a program without keys does not load them.
 
 import { setKeyFeaturesLoader } from "../../actors/node/features.ts";
 
