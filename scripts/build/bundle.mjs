@@ -3,12 +3,15 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { root } from "../files.mjs";
 import { findLayer } from "../source_layers.mjs";
+import { bundleClient, CLIENT_BUNDLE, listClientWords } from "./client.mjs";
 import { OPTIONS } from "./compile.mjs";
-import { graphOf, loading } from "./layers.mjs";
+import { createEntriesPlugin, ENTRY_PREFIX, renderImports } from "./entries.mjs";
+import { planGroups } from "./groups.mjs";
+import { readImportGraph } from "./import_graph.mjs";
 import { bundleLibp2p, LIBP2P_MODULES, libp2pAsFile } from "./libp2p.mjs";
 import { addLicences } from "./licences.mjs";
 import { createModuleUrlPlugin, findLoadedFiles } from "./module_urls.mjs";
-import { ALIAS, packages } from "./packages.mjs";
+import { ALIAS, globalProcess, packages } from "./packages.mjs";
 import { put } from "./put.mjs";
 
 const LIB = "dist/lib";
@@ -31,8 +34,9 @@ const scriptImport = module.import ?? ((url) => import(url));`;
 export async function bundle(all) {
   const modules = new Map([...all].filter(([path]) => !LIBP2P_MODULES.includes(path)));
   const entries = findEntryModules(modules);
-  const { exports, layersOf, loadedLater } = await graphOf(modules);
-  const parts = groupIntoParts(exports.filter(([path]) => !entries.has(path)));
+  const graph = await readImportGraph(modules);
+  const completeGroups = planGroups(graph);
+  const parts = groupIntoParts([...graph.exports].filter(([path]) => !entries.has(path)));
   // Threads that load no user modules need not share classes with other bundles. Each is built as
   // one CommonJS file, which starts faster because it bypasses Node's ES module loader.
   const alone = [...entries].filter((path) => /^workers\/(\w+_thread|compiled)\.ts$/.test(path));
@@ -46,17 +50,13 @@ export async function bundle(all) {
     define: { "import.meta.url": "scriptUrl" },
     banner: { js: SCRIPT_PREAMBLE },
     bundle: true,
-    plugins: [createModuleUrlPlugin(rewriteDynamicImports(modules))],
+    plugins: [globalProcess, createModuleUrlPlugin(rewriteDynamicImports(modules))],
   });
   for (const path of alone) entries.delete(path);
-  const whole = new Map([...modules].map(([path, text]) => {
-    const begins = entries.has(path) || loadedLater.has(path);
-    return [path, begins ? `${text}${loading(path, layersOf([path]))}` : text];
-  }));
   const { metafile } = await build({
     ...OPTIONS,
     entryPoints: [
-      ...[...entries].map((path) => ({ in: path, out: toBundleName(path) })),
+      ...[...entries].map((path) => ({ in: ENTRY_PREFIX + path, out: toBundleName(path) })),
       ...[...parts.keys()].map((part) => ({ in: `part:${part}`, out: part })),
     ],
     outdir: LIB,
@@ -65,12 +65,14 @@ export async function bundle(all) {
     alias: ALIAS,
     plugins: [
       libp2pAsFile,
-      createModuleUrlPlugin(whole),
-      createPartsPlugin(parts, layersOf),
+      createEntriesPlugin(graph, completeGroups),
+      createModuleUrlPlugin(modules),
+      createPartsPlugin(parts, completeGroups),
       packages,
     ],
   });
-  for (const made of [threads.metafile, metafile]) {
+  const client = await bundleClient(modules, metafile);
+  for (const made of [threads.metafile, metafile, client]) {
     addLicences(made);
     for (const path of Object.keys(made.outputs)) {
       if (path.endsWith(".map")) stubUnshippedSources(path);
@@ -84,7 +86,10 @@ export async function bundle(all) {
     const file = toBundleName(path);
     const { exports } = metafile.outputs[`${LIB}/${file}.js`] ?? {};
     if (path === CLI_MODULE) {
-      return put(`dist/${path.replace(/\.ts$/, ".js")}`, renderCliStub(file));
+      return put(
+        `dist/${path.replace(/\.ts$/, ".js")}`,
+        renderCliStub(file, listClientWords(modules)),
+      );
     }
     return writeStub(path, file, (exports ?? []).map((name) => [name, name]));
   }));
@@ -96,6 +101,7 @@ export async function bundle(all) {
   return [
     ...Object.keys(threads.metafile.outputs),
     ...Object.keys(metafile.outputs),
+    ...Object.keys(client.outputs),
     ...await bundleLibp2p(LIB),
     ...stubs,
   ];
@@ -161,10 +167,10 @@ function getPartExportName(path, name) {
  * Returns an esbuild plugin that generates the entry module of each bundle part.
  *
  * @param {ReturnType<typeof groupIntoParts>} parts
- * @param {(paths: readonly string[]) => readonly string[]} layersOf
+ * @param {(paths: readonly string[]) => readonly string[]} completeGroups
  * @returns {import("esbuild").Plugin}
  */
-function createPartsPlugin(parts, layersOf) {
+function createPartsPlugin(parts, completeGroups) {
   return {
     name: "parts",
     setup(build) {
@@ -179,8 +185,8 @@ function createPartsPlugin(parts, layersOf) {
             renderReexport([[name, getPartExportName(module, name)]], `./${module}`)
           )
         );
-        const layers = layersOf(members.map(([module]) => module));
-        return { resolveDir: root, contents: `${all.join("")}${loading("part.ts", layers)}` };
+        const others = completeGroups(members.map(([module]) => module));
+        return { resolveDir: root, contents: all.join("") + renderImports(others) };
       });
     },
   };
@@ -223,8 +229,9 @@ function writeStub(path, file, names) {
  * Node version, in syntax that old versions can parse.
  *
  * @param {string} file
+ * @param {readonly string[]} clientWords the first arguments for which the client bundle suffices
  */
-function renderCliStub(file) {
+function renderCliStub(file, clientWords) {
   return `#!/usr/bin/env node
 if (process.getBuiltinModule === undefined) {
   console.error("error: troupe needs Node 20.19, 22.12 or later; this is Node " + process.versions.node);
@@ -236,7 +243,9 @@ process.exitCode = 13;
 // Node 22 and later keep the compiled modules for the next command, if the cache is writable.
 const { enableCompileCache } = process.getBuiltinModule("node:module");
 if (enableCompileCache) enableCompileCache();
-import("../../lib/${file}.js");
+const clientWords = ${JSON.stringify(clientWords)};
+if (clientWords.includes(process.argv[2])) import("../../lib/${CLIENT_BUNDLE}.js");
+else import("../../lib/${file}.js");
 `;
 }
 

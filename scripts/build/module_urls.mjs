@@ -29,7 +29,7 @@ export function createModuleUrlPlugin(modules) {
   return {
     name: "module-urls",
     setup(build) {
-      build.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+      build.onLoad({ filter: /\.ts$/, namespace: "file" }, async ({ path }) => {
         const module = fromRoot(path);
         const text = modules.get(module);
         if (text === undefined) return { loader: "ts" };
