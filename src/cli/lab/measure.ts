@@ -1,11 +1,8 @@
 // Applies the `--measure` option of `troupe run`, and finds misspelled names of statistics.
 
 import type { Schedule } from "../../lab/scenario/mod.ts";
-import {
-  describeUnknownStat,
-  lookUpStat,
-  type RecordedUnits,
-} from "../../lab/core/statistics/mod.ts";
+import { describeUnknownStat, lookUpStat } from "../../lab/core/statistics/stat.ts";
+import type { RecordedUnits } from "../../lab/core/statistics/metrics.ts";
 import { describeUnknownGroup } from "../../lab/cluster/peer_groups.ts";
 import { UsageError } from "../errors.ts";
 

@@ -5,17 +5,17 @@ import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
 import type { Verdict } from "../../lab/run/mod.ts";
 import { isExpectedFailure } from "../../lab/run_folder/overall.ts";
 import type { Schedule } from "../../lab/scenario/mod.ts";
-import { type CheckSummary, type Summary, verdictOfCounts } from "../../lab/summary/mod.ts";
+import { type CheckSummary, type Summary, verdictOfCounts } from "../../lab/summary/summarise.ts";
 import {
   describeEvidence,
   describeUncertainty,
-  type Distribution,
-  FAILOVER_PHASES,
   formatEstimate,
   formatValue,
   markLowerBound,
-  type StatValue,
-} from "../../lab/core/statistics/mod.ts";
+} from "../../lab/core/statistics/format.ts";
+import type { Distribution } from "../../lab/core/statistics/distribution.ts";
+import { FAILOVER_PHASES } from "../../lab/core/statistics/metrics.ts";
+import type { StatValue } from "../../lab/core/statistics/stat.ts";
 import { applyInvocationToLine } from "../invocation.ts";
 import type { Style } from "../io.ts";
 import { displayWidth, padEnd, padStart } from "../text/columns.ts";

@@ -1,7 +1,7 @@
 // Fits the scales and ticks of a chart's axes to its values.
 
 import { largest } from "../../actors/util/largest.ts";
-import type { Unit } from "../core/statistics/mod.ts";
+import type { Unit } from "../core/statistics/metrics.ts";
 import { chooseDisplayUnit } from "./display_units.ts";
 
 /** Values that span a greater ratio get a logarithmic axis. */

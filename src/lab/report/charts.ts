@@ -2,7 +2,7 @@
 
 import { largest } from "../../actors/util/largest.ts";
 import { formatLines } from "../summary/csv.ts";
-import type { Unit } from "../core/statistics/mod.ts";
+import type { Unit } from "../core/statistics/metrics.ts";
 import { fitAxis } from "./axes.ts";
 import { formatQuantity } from "./display_units.ts";
 import { html, type Markup } from "./html.ts";

@@ -1,7 +1,8 @@
 // Chooses the unit in which a report shows a set of values, such as seconds or MiB.
 
 import { largest } from "../../actors/util/largest.ts";
-import { formatValue, type Unit } from "../core/statistics/mod.ts";
+import { formatValue } from "../core/statistics/format.ts";
+import type { Unit } from "../core/statistics/metrics.ts";
 
 interface DisplayUnit {
   /** The kind of quantity, such as `Time`. */

@@ -1,12 +1,7 @@
 // Charts cumulative distributions of samples, to compare settings or groups of peers.
 
-import {
-  atLowerBounds,
-  countSamples,
-  ecdf,
-  type SampleSet,
-  sorted,
-} from "../core/statistics/mod.ts";
+import { atLowerBounds, countSamples, type SampleSet } from "../core/statistics/metrics.ts";
+import { ecdf, sorted } from "../core/statistics/descriptive.ts";
 import { fitAxis, type ScaledAxis } from "./axes.ts";
 import { html, type Markup } from "./html.ts";
 import type { SeriesStyle, StyleOf } from "./palette.ts";

@@ -3,7 +3,7 @@
 import { INVARIANT_NAMES } from "../cluster/checks/elections.ts";
 import { CHECKS } from "../cluster/checks/evaluate.ts";
 import { MUTANTS } from "../election/mutants/mod.ts";
-import { parseStat } from "../core/statistics/mod.ts";
+import { parseStat } from "../core/statistics/stat.ts";
 
 /** An entry that `troupe explain` can print. */
 export interface Topic {

@@ -5,13 +5,13 @@ import { pluralize } from "../../actors/util/text.ts";
 import type { Verdict } from "../core/results/run_result.ts";
 import { formatSettings, shortKeys } from "../run_folder/layout.ts";
 import type { Matrix, MatrixRow } from "../run_folder/matrix.ts";
-import { ALPHA, type MatrixRun, runsNeeded, UNRANKED } from "../summary/mod.ts";
+import { ALPHA, type MatrixRun, runsNeeded, UNRANKED } from "../summary/matrix.ts";
+import { countSamples } from "../core/statistics/metrics.ts";
 import {
-  countSamples,
   describeRunCount,
   describeSampleCount,
   NO_INTERVAL_REASONS,
-} from "../core/statistics/mod.ts";
+} from "../core/statistics/format.ts";
 import {
   describeRunsPerSetting,
   formatCell,

@@ -2,8 +2,9 @@
 
 import { pluralize } from "../../actors/util/text.ts";
 import type { Matrix, MatrixRow, SelectedStat } from "../run_folder/matrix.ts";
-import type { MatrixCell } from "../summary/mod.ts";
-import { formatEstimate, formatValue, markLowerBound, type Unit } from "../core/statistics/mod.ts";
+import type { MatrixCell } from "../summary/matrix.ts";
+import { formatEstimate, formatValue, markLowerBound } from "../core/statistics/format.ts";
+import type { Unit } from "../core/statistics/metrics.ts";
 import { formatQuantity } from "./display_units.ts";
 import { nameStat } from "./titles.ts";
 

@@ -2,8 +2,8 @@
 
 import { largest } from "../../actors/util/largest.ts";
 import type { Matrix, MatrixRow } from "../run_folder/matrix.ts";
-import type { MatrixCell } from "../summary/mod.ts";
-import type { Unit } from "../core/statistics/mod.ts";
+import type { MatrixCell } from "../summary/matrix.ts";
+import type { Unit } from "../core/statistics/metrics.ts";
 import { scaleFromZero } from "./axes.ts";
 import { chooseDisplayUnit } from "./display_units.ts";
 import { html, type HtmlChild, type Markup } from "./html.ts";

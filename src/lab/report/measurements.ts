@@ -3,19 +3,13 @@
 import { groupBy } from "../../actors/util/group_by.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import { sampleCsvLines } from "../summary/csv.ts";
-import type { Summary } from "../summary/mod.ts";
+import type { Summary } from "../summary/summarise.ts";
 import {
-  atLowerBounds,
   describeEvidence,
   describeUncertainty,
-  listRecorded,
-  lookUpStat,
   markLowerBound,
-  measureStat,
-  poolSamples,
-  splitGroup,
-  type StatValue,
-} from "../core/statistics/mod.ts";
+} from "../core/statistics/format.ts";
+import { lookUpStat, measureStat, type StatValue } from "../core/statistics/stat.ts";
 import { fitAxis } from "./axes.ts";
 import { formatQuantity } from "./display_units.ts";
 import { renderDistributionPanel } from "./distribution_charts.ts";
@@ -27,7 +21,13 @@ import type { ReportInput } from "./report_input.ts";
 import { capitalize, nameGroup, nameMetric, nameStat } from "./titles.ts";
 import { renderRanges } from "./value_tables.ts";
 import { listSamples } from "../summary/read_samples.ts";
-import { isFailoverTotal } from "../core/statistics/metrics.ts";
+import {
+  atLowerBounds,
+  isFailoverTotal,
+  listRecorded,
+  poolSamples,
+  splitGroup,
+} from "../core/statistics/metrics.ts";
 
 const DEFAULT_STATS = ["download.time.mean", "download.time.max", "failover.p50", "failover.max"];
 

@@ -2,7 +2,7 @@
 
 import { isSaturated } from "../cluster/notes/overload_notes.ts";
 import type { LoadStats, Mode } from "../core/results/run_result.ts";
-import { formatValue } from "../core/statistics/mod.ts";
+import { formatValue } from "../core/statistics/format.ts";
 import { html, type HtmlChild } from "./html.ts";
 
 /** Returns whether the run has a figure to show. A simulation without a `slow` fault has none. */

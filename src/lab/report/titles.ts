@@ -1,6 +1,6 @@
 // Names metrics, statistics and units in words, for the titles of charts.
 
-import { splitGroup, STAT_NAME } from "../core/statistics/mod.ts";
+import { splitGroup, STAT_NAME } from "../core/statistics/metrics.ts";
 import { ALL_PEERS } from "./palette.ts";
 
 const METRIC_NOUNS: ReadonlyMap<string, string> = new Map([

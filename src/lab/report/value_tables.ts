@@ -1,11 +1,8 @@
 // Renders statistics in a report's tables: an estimate with its interval, and the ranges of samples.
 
-import {
-  distributionOf,
-  markLowerBound,
-  type SampleSet,
-  type Unit,
-} from "../core/statistics/mod.ts";
+import { distributionOf } from "../core/statistics/distribution.ts";
+import { markLowerBound } from "../core/statistics/format.ts";
+import type { SampleSet, Unit } from "../core/statistics/metrics.ts";
 import { formatQuantity } from "./display_units.ts";
 import { html, type Markup, table } from "./html.ts";
 

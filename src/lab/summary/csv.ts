@@ -1,6 +1,6 @@
 // Exports the failovers or the samples of runs as CSV, for spreadsheets and statistics programs.
 
-import { atLowerBounds, type Metric } from "../core/statistics/mod.ts";
+import { atLowerBounds, type Metric } from "../core/statistics/metrics.ts";
 import type { RunResult } from "../core/results/run_result.ts";
 import { readSamples } from "./read_samples.ts";
 

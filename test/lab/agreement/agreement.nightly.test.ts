@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { mean, quantile, sorted } from "../../../src/lab/core/statistics/mod.ts";
+import { mean, quantile, sorted } from "../../../src/lab/core/statistics/descriptive.ts";
 import { type KolmogorovSmirnov, kolmogorovSmirnov } from "./kolmogorov_smirnov.ts";
 import { liveFailovers } from "./live_failovers.ts";
 import { simulatedFailovers } from "./simulated_failovers.ts";

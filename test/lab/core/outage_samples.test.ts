@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { MessageCounter } from "../../../src/lab/core/message_counter.ts";
 import { outageSamples, overlapSamples } from "../../../src/lab/core/outage_samples.ts";
 import type { Outage } from "../../../src/lab/core/outages.ts";
-import { computeMatrixFigures, summarise } from "../../../src/lab/summary/mod.ts";
+import { computeMatrixFigures } from "../../../src/lab/summary/matrix.ts";
+import { summarise } from "../../../src/lab/summary/summarise.ts";
 import { result } from "../summary/results.ts";
 
 const END = { at: 3_000, healedAt: 2_000 };

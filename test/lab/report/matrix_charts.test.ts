@@ -6,8 +6,8 @@ import { fitAxis } from "../../../src/lab/report/axes.ts";
 import { Palette } from "../../../src/lab/report/palette.ts";
 import { nameStat } from "../../../src/lab/report/titles.ts";
 import type { Matrix, MatrixRow } from "../../../src/lab/run_folder/matrix.ts";
-import type { MatrixCell } from "../../../src/lab/summary/mod.ts";
-import type { Unit } from "../../../src/lab/core/statistics/mod.ts";
+import type { MatrixCell } from "../../../src/lab/summary/matrix.ts";
+import type { Unit } from "../../../src/lab/core/statistics/metrics.ts";
 import { sampleInput, sampleResult } from "./sample.ts";
 
 type Cell = Omit<MatrixCell, "letters">;

@@ -4,8 +4,10 @@ import { evaluateStatistic } from "../../../src/lab/core/checks/thresholds.ts";
 import { csvLines, sampleCsvLines } from "../../../src/lab/summary/csv.ts";
 import type { RunResult, Samples } from "../../../src/lab/core/results/run_result.ts";
 import { readThreshold } from "../../../src/lab/core/schedule/thresholds.ts";
-import { compare, computeMatrixFigures, summarise } from "../../../src/lab/summary/mod.ts";
-import { findMetric, listRecorded, METRICS } from "../../../src/lab/core/statistics/mod.ts";
+import { compare } from "../../../src/lab/summary/compare.ts";
+import { computeMatrixFigures } from "../../../src/lab/summary/matrix.ts";
+import { summarise } from "../../../src/lab/summary/summarise.ts";
+import { findMetric, listRecorded, METRICS } from "../../../src/lab/core/statistics/metrics.ts";
 import { failover, result, systemResult, timedResult } from "./results.ts";
 import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 

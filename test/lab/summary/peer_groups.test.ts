@@ -11,7 +11,7 @@ import {
   writeYaml,
 } from "../../../src/lab.ts";
 import { sampleCsvLines } from "../../../src/lab/summary/csv.ts";
-import { findMetric } from "../../../src/lab/core/statistics/mod.ts";
+import { findMetric } from "../../../src/lab/core/statistics/metrics.ts";
 import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 
 const MIB = 2 ** 20;

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { describe, it } from "node:test";
-import { compare, failoverFloor, summarise, type Summary } from "../../../src/lab/summary/mod.ts";
+import { compare } from "../../../src/lab/summary/compare.ts";
+import { failoverFloor, summarise, type Summary } from "../../../src/lab/summary/summarise.ts";
 import {
   type Distribution,
   distributionOf,
-  ecdf,
-  parseStat,
-} from "../../../src/lab/core/statistics/mod.ts";
+} from "../../../src/lab/core/statistics/distribution.ts";
+import { ecdf } from "../../../src/lab/core/statistics/descriptive.ts";
+import { parseStat } from "../../../src/lab/core/statistics/stat.ts";
 import type { RunResult } from "../../../src/lab/run/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
 import { failover, result } from "./results.ts";

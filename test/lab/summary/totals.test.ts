@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { computeMatrixFigures, summarise } from "../../../src/lab/summary/mod.ts";
-import { parseStat } from "../../../src/lab/core/statistics/mod.ts";
+import { computeMatrixFigures } from "../../../src/lab/summary/matrix.ts";
+import { summarise } from "../../../src/lab/summary/summarise.ts";
+import { parseStat } from "../../../src/lab/core/statistics/stat.ts";
 import { failover, result } from "./results.ts";
 
 test("the rate of split votes is the same in a summary and as a statistic", () => {

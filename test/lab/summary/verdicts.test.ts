@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RunResult } from "../../../src/lab/run/mod.ts";
-import { compare, computeMatrixFigures, type MatrixCell } from "../../../src/lab/summary/mod.ts";
-import { parseStat } from "../../../src/lab/core/statistics/mod.ts";
+import { compare } from "../../../src/lab/summary/compare.ts";
+import { computeMatrixFigures, type MatrixCell } from "../../../src/lab/summary/matrix.ts";
+import { parseStat } from "../../../src/lab/core/statistics/stat.ts";
 import { assignLetters, createLikeness } from "../../../src/lab/core/statistics/significance.ts";
 import { budget } from "../../support/budget.ts";
 import fc from "../../support/fast_check.ts";

@@ -2,16 +2,17 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compare, summarise } from "../../../src/lab/summary/mod.ts";
+import { compare } from "../../../src/lab/summary/compare.ts";
+import { summarise } from "../../../src/lab/summary/summarise.ts";
 import {
   describeEvidence,
   describeSampleCount,
   describeUncertainty,
-  describeUnknownStat,
   formatEstimate,
   formatValue,
   markLowerBound,
-} from "../../../src/lab/core/statistics/mod.ts";
+} from "../../../src/lab/core/statistics/format.ts";
+import { describeUnknownStat } from "../../../src/lab/core/statistics/stat.ts";
 import { result, systemResult } from "./results.ts";
 
 const inMs = (value: number) => formatValue(value, "ms");

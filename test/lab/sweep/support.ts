@@ -1,7 +1,7 @@
 import { cp } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { RunFolder, type VerdictFile } from "../../../src/lab/run_folder/mod.ts";
-import type { Summary } from "../../../src/lab/summary/mod.ts";
+import type { Summary } from "../../../src/lab/summary/summarise.ts";
 import { type Ran, run } from "../../cli/fake_io.ts";
 import { type TempDir, tempDir } from "../../support/temp_dir.ts";
 import { setHook } from "./run_hook.ts";

@@ -6,7 +6,7 @@ import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts"
 import { renderSystemRun } from "../../../src/lab/report/system_run.ts";
 import type { TracedRun } from "../../../src/lab/report/trace_digest.ts";
 import { findSeedToInspect } from "../../../src/lab/run_folder/seed_to_inspect.ts";
-import { summarise } from "../../../src/lab/summary/mod.ts";
+import { summarise } from "../../../src/lab/summary/summarise.ts";
 import { costly } from "../../support/costly.ts";
 
 const SYSTEM = JSON.stringify(fileURLToPath(moduleUrl("./ticker.ts", import.meta.url)));

@@ -1,13 +1,10 @@
 // `troupe compare`: tests whether a metric differs significantly between two saved runs.
 
 import { findRun } from "../../../lab/run_folder/read.ts";
-import { compare as compared, type Comparison } from "../../../lab/summary/mod.ts";
-import {
-  formatEstimate,
-  markLowerBound,
-  METRICS,
-  MIN_RUNS_FOR_INTERVAL,
-} from "../../../lab/core/statistics/mod.ts";
+import { compare as compared, type Comparison } from "../../../lab/summary/compare.ts";
+import { formatEstimate, markLowerBound } from "../../../lab/core/statistics/format.ts";
+import { METRICS } from "../../../lab/core/statistics/metrics.ts";
+import { MIN_RUNS_FOR_INTERVAL } from "../../../lab/core/statistics/intervals.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { parseFractionOption, parseNonEmptyOption } from "../../parser/parse_options.ts";
 import { formatDuration } from "../../../actors/util/units.ts";

@@ -15,8 +15,8 @@ import {
 } from "../../../lab/run_folder/seed_to_inspect.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
 import { type Schedule, writeYaml } from "../../../lab/scenario/mod.ts";
-import { findWorstSeed } from "../../../lab/summary/mod.ts";
-import { countSamples } from "../../../lab/core/statistics/mod.ts";
+import { findWorstSeed } from "../../../lab/summary/summarise.ts";
+import { countSamples } from "../../../lab/core/statistics/metrics.ts";
 import { createPathRemover } from "./local_paths.ts";
 import { loadPolicies } from "./policy_sources.ts";
 import { reportPage } from "./report_page.ts";

@@ -1,18 +1,22 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { RunResult } from "../../../../src/lab/run/mod.ts";
-import { compare, computeMatrixFigures, summarise } from "../../../../src/lab/summary/mod.ts";
+import { compare } from "../../../../src/lab/summary/compare.ts";
+import { computeMatrixFigures } from "../../../../src/lab/summary/matrix.ts";
+import { summarise } from "../../../../src/lab/summary/summarise.ts";
 import {
   describeEvidence,
   describeSampleCount,
   describeUncertainty,
   formatEstimate,
   formatValue,
+} from "../../../../src/lab/core/statistics/format.ts";
+import {
   measureStat,
   parseStat,
   type StatValue,
-  type Unit,
-} from "../../../../src/lab/core/statistics/mod.ts";
+} from "../../../../src/lab/core/statistics/stat.ts";
+import type { Unit } from "../../../../src/lab/core/statistics/metrics.ts";
 import { costly } from "../../../support/costly.ts";
 import { result, systemResult, timedResult } from "../../summary/results.ts";
 import { listSamples } from "../../../../src/lab/summary/read_samples.ts";
