@@ -19,7 +19,13 @@ import { root } from "./files.mjs";
  * The package.json fields that are removed from the tarball. With `scripts.prepare`, npm would warn
  * and pnpm would reject the package.
  */
-const DEVELOPMENT_FIELDS = ["scripts", "allowScripts", "overrides", "devDependencies"];
+const DEVELOPMENT_FIELDS = [
+  "scripts",
+  "workspaces",
+  "allowScripts",
+  "overrides",
+  "devDependencies",
+];
 
 /** Screenshots, and the source maps of threads that run none of a user's code. */
 const OMITTED_FILES = /^docs\/.*\.png$|^dist\/workers\/.*\.cjs\.map$/;

@@ -10,20 +10,28 @@ import { type TempDir, tempDir } from "./temp_dir.ts";
 /** Creates a clone that has only the scripts. */
 async function createClone(): Promise<TempDir> {
   const clone = await tempDir();
-  for (const path of ["scripts", "package.json"]) {
+  for (const path of ["scripts", "package.json", "bench/package.json"]) {
     cpSync(join(root(), path), join(clone.path, path), { recursive: true });
   }
   return clone;
 }
 
 /** npm creates the folder of each package before it unpacks any of them. */
-function beginInstall(clone: TempDir): void {
-  mkdirSync(join(clone.path, "node_modules", "oxc-transform"), { recursive: true });
+function beginInstall(clone: TempDir, folder = "."): void {
+  const { dependencies, devDependencies } = readManifest(folder);
+  for (const name of Object.keys({ ...dependencies, ...devDependencies })) {
+    mkdirSync(join(clone.path, "node_modules", name), { recursive: true });
+  }
+}
+
+function readManifest(folder: string) {
+  return JSON.parse(readFileSync(join(root(), folder, "package.json"), "utf8"));
 }
 
 function run(clone: TempDir, command: string) {
   const env = {
     ...process.env,
+    npm_config_cache: join(clone.path, "cache"),
     npm_config_ignore_scripts: "true",
     npm_config_offline: "true",
     npm_config_update_notifier: "false",
@@ -43,8 +51,21 @@ describe("the npm scripts with ignore-scripts=true", { skip: "deno" in process.v
     assert.match(run(clone, "npm test -- jobs/").stdout, /^built\njobs\/$/m);
   });
 
+  it("install the packages of the tests and the benchmarks only when they are needed", async () => {
+    await using clone = await createClone();
+    await clone.write("scripts/build.mjs", "");
+    await clone.write("scripts/test.mjs", "");
+    await clone.write("dist/src/cli/main.js", "");
+    // An install fails, because npm is offline and its cache is empty.
+    const installs = (command: string) => /^Installing/m.test(run(clone, command).stderr);
+    beginInstall(clone, "scripts/quick_start");
+    assert.deepEqual([installs("npm start"), installs("npm test")], [false, true]);
+    beginInstall(clone);
+    assert.deepEqual([installs("npm test"), installs("npm run build")], [false, true]);
+  });
+
   it("have no pre or post hook, which npm would skip", () => {
-    const { scripts } = JSON.parse(readFileSync(join(root(), "package.json"), "utf8"));
+    const { scripts } = readManifest(".");
     const hooks = Object.keys(scripts).flatMap((name) => [`pre${name}`, `post${name}`]);
     assert.deepEqual(hooks.filter((name) => name in scripts), []);
   });
