@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { root } from "../files.mjs";
-import { findLayer } from "../source_layers.mjs";
+import { findLayer } from "../purity/source_layers.mjs";
 import { bundleClient, CLIENT_BUNDLE, listClientWords } from "./client.mjs";
 import { OPTIONS } from "./compile.mjs";
 import { createEntriesPlugin, ENTRY_PREFIX, renderImports } from "./entries.mjs";

@@ -1,6 +1,6 @@
 import { isBuiltin } from "node:module";
 import ts from "typescript";
-import { findLayer } from "../source_layers.mjs";
+import { findLayer } from "./source_layers.mjs";
 import { descendants, importsOf, violation } from "./source.mjs";
 
 const PURE_LAYERS = [

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { findLayer, LAYERS } from "../source_layers.mjs";
+import { findLayer, LAYERS } from "./source_layers.mjs";
 import { importsOf, violation } from "./source.mjs";
 
 /** The layers that use actors as a user's program does, without access to the internals. */
@@ -28,7 +28,7 @@ export function* checkLayering(source) {
   if (!file.startsWith("src/")) return;
   const layer = findLayer(file);
   if (layer === undefined && !isFacade(file)) {
-    yield violation(source, "is in a folder that scripts/source_layers.mjs does not list");
+    yield violation(source, "is in a folder that scripts/purity/source_layers.mjs does not list");
     return;
   }
   for (const { specifier, node } of importsOf(source)) {

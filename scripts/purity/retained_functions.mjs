@@ -1,5 +1,5 @@
 import ts from "typescript";
-import { findLayer } from "../source_layers.mjs";
+import { findLayer } from "./source_layers.mjs";
 import { descendants, violation } from "./source.mjs";
 
 /** Matches the layers whose objects are created for each actor, message or simulated world. */

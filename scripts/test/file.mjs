@@ -24,7 +24,7 @@ const INTERNAL_FRAME = /\n +at (?:.*[( ])?(?:node:|ext:|\S*\/scripts\/test\/)\S+
  */
 
 /**
- * `scripts/old_tests.mjs` of later releases reads `ok`, `output`, `failures` and `counts`.
+ * `scripts/checks/old_tests.mjs` of later releases reads `ok`, `output`, `failures` and `counts`.
  *
  * @typedef {object} Result
  * @property {boolean} ok

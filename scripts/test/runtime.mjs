@@ -1,7 +1,7 @@
 // The settings for running test files on each runtime. Deno runs the sources, and the others run
 // the build.
 import process from "node:process";
-import { mapStackTraces } from "../source_places.mjs";
+import { mapStackTraces } from "./source_places.mjs";
 import { withoutBunSummary, withoutDenoSummary, withoutNodeSummary } from "./counts.mjs";
 import { HEADING_TITLE, LOAD_TITLE } from "./sections.mjs";
 
@@ -26,7 +26,7 @@ const DENO = {
     "-A",
     "--no-check",
     "--preload=test/support/settled.ts",
-    // scripts/coverage.mjs writes one report for all processes.
+    // scripts/checks/coverage.mjs writes one report for all processes.
     ...process.env.DENO_COVERAGE_DIR ? ["--coverage-raw-data-only"] : [],
     // Given several files, Deno would load and optimize the library again for each.
     "scripts/test/together.mjs",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatChanges, judge, listChanges } from "../../bench/comparison/changes.ts";
+import { formatChanges, judge, listChanges } from "../../bench/harness/comparison/changes.ts";
 
 const row = (name, value, unit, reference?) => ({
   name,

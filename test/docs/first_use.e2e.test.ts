@@ -49,10 +49,12 @@ test(
   { skip: ON_DENO },
   () => {
     const { scripts } = JSON.parse(readFileSync(new URL("package.json", ROOT), "utf8"));
-    for (const name of ["prepare", "build"]) assert.match(scripts[name], /^node scripts\/old_node/);
+    for (const name of ["prepare", "build"]) {
+      assert.match(scripts[name], /^node scripts\/build\/old_node/);
+    }
     const versions = ["18.20.8", "20.18.3", "20.19.0", "21.7.3", "22.11.0", "22.12.0", "24.0.0"];
     const told = versions.filter((version) => {
-      const { status, stderr } = disguised(node(version), "scripts/old_node.mjs");
+      const { status, stderr } = disguised(node(version), "scripts/build/old_node.mjs");
       return status === 1 && stderr.includes(`22.12 or later; this is Node ${version}\n`);
     });
     assert.deepEqual(told, ["18.20.8", "20.18.3", "21.7.3", "22.11.0"]);

@@ -8,8 +8,8 @@ import {
   replacePart,
   selectRows,
   TABLES,
-} from "../../bench/performance_page/tables.ts";
-import type { Row } from "../../bench/section.ts";
+} from "../../bench/harness/performance_page/tables.ts";
+import type { Row } from "../../bench/harness/section.ts";
 import { root } from "../root.ts";
 
 const ROWS: readonly Row[] = [

@@ -60,7 +60,7 @@ describe(".ci/run", { skip: process.platform !== "linux" }, () => {
       ["the build fails", { "run build": "exit 1" }, 0],
       ["the demo fails", { "start": "exit 1" }, 3],
       ["a stage runs no test", { "test": "true" }, 0],
-      ["the installation of Node 26 fails", { "scripts/find_node.mjs 26": "exit 1" }, 3],
+      ["the installation of Node 26 fails", { "scripts/checks/find_node.mjs 26": "exit 1" }, 3],
     ] as const
   ) {
     it(`fails if ${fault}`, async () => {
@@ -71,7 +71,7 @@ describe(".ci/run", { skip: process.platform !== "linux" }, () => {
   }
 
   it("runs the stage node26 if it finds a binary, and otherwise reports it as skipped", async () => {
-    const found = await run(["node26"], { "scripts/find_node.mjs 26": 'echo "$0"' });
+    const found = await run(["node26"], { "scripts/checks/find_node.mjs 26": 'echo "$0"' });
     assert.match(found.stdout, /Node 26: 3 passed/);
     const { status, stdout } = await run(["node26", "test"]);
     assert.equal(status, 0, stdout);

@@ -22,5 +22,7 @@ test("the Pages workflow uploads the folder that npm run site writes", () => {
   const steps: { uses?: string; with?: { path?: string } }[] =
     parse(read(".github/workflows/site.yml")).jobs.build.steps;
   const upload = steps.find(({ uses }) => uses?.includes("upload-pages-artifact"));
-  assert.ok(read("scripts/site.mjs").includes(`SITE = join(root, "${upload?.with?.path}")`));
+  assert.ok(
+    read("scripts/site/build_site.mjs").includes(`SITE = join(root, "${upload?.with?.path}")`),
+  );
 });

@@ -14,7 +14,7 @@ describe("the source maps of the build", { skip: "deno" in process.versions }, (
   });
 
   it("locate a test failure in a folder with parentheses", async () => {
-    const script = pathToFileURL(join(root(), "scripts/source_places.mjs"));
+    const script = pathToFileURL(join(root(), "scripts/test/source_places.mjs"));
     const { mapStackTraces } = await import(script.href);
     await using dir = await tempDir();
     const map = { version: 3, sources: ["a.ts"], names: [], mappings: "AAEA" };

@@ -5,7 +5,7 @@ import process from "node:process";
 /** Whether the tests run on Windows or under Wine. */
 export const ON_WINDOWS: boolean = process.platform === "win32";
 
-/** Whether the tests run under Wine. See `scripts/wine.sh`. */
+/** Whether the tests run under Wine. See `scripts/checks/wine.sh`. */
 export const ON_WINE: boolean = ON_WINDOWS && process.env["WINEPREFIX"] !== undefined;
 
 /** The `skip` option of a test that runs command lines in bash. */

@@ -64,7 +64,7 @@ export async function readPageAssets<const N extends readonly string[]>(
  */
 async function buildIfStale(): Promise<void> {
   const root = fileURLToPath(ROOT);
-  const script = join(root, "scripts", "pages.mjs");
+  const script = join(root, "scripts", "build", "pages.mjs");
   if (!existsSync(script)) return;
   const since =
     statSync(new URL(LAST_WRITTEN_ASSET, ASSETS_URL), { throwIfNoEntry: false })?.mtimeMs ?? 0;

@@ -1,4 +1,4 @@
-// scripts/wine.sh also runs this file, because Windows ignores the case of names.
+// scripts/checks/wine.sh also runs this file, because Windows ignores the case of names.
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
