@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario, runSchedule, writeYaml } from "../../../src/lab.ts";
+import { weakerFaults } from "../../../src/lab/shrink/weaken.ts";
 import { parse, verdictsOf } from "./support.ts";
 
 test("a crash of a scenario loses or keeps unsynced data as it says", async () => {
@@ -19,6 +20,11 @@ until: 100ms`;
     }
     assert.deepEqual([...verdicts].sort(), expected);
   }
+});
+
+test("shrinking tries a crash without unsynced", () => {
+  const crash = { id: "f1", when: { at: 1 }, verb: "crash", with: { unsynced: "lost" } } as const;
+  assert.deepEqual([...weakerFaults(crash)].map(({ item }) => item.with), [{}]);
 });
 
 test("a scenario file rejects unsynced and ordered if they cannot apply", async () => {
