@@ -18,6 +18,9 @@ export interface Budget {
  */
 const OBJECT_STATE_COST = { trials: 2, charsPerTrial: 4 } as const;
 
+/** Beyond this number, steps to a primitive state are not cached, because they cost no trials. */
+const MAX_CACHED_STEPS = 250_000;
+
 /** Ends a search that ignores the order of keys, because the model has depended on that order. */
 export class OrderMatters extends Error {}
 
@@ -55,6 +58,7 @@ export class ModelSteps<State> {
   );
   /** Cached by call and then by state, because there are few calls and many states. */
   readonly #steps: Map<number, ModelTransition>[] = [];
+  #cachedSteps = 0;
 
   /** @param ignoresOrder whether states count as equal if only the order of their keys differs */
   constructor(model: Model<State>, budget: Budget, ignoresOrder: boolean) {
@@ -82,7 +86,7 @@ export class ModelSteps<State> {
     return this.#answers.at(answer);
   }
 
-  /** Returns the model's distinct replies to a call, in all states in which it was tried. */
+  /** Returns the model's distinct replies to a call, in the states whose steps are cached. */
   answersTo(operation: Operation): unknown[] {
     const steps = [...this.#steps[this.intern(operation).call] ?? []].sort(([a], [b]) => a - b);
     const answers = new Set(steps.flatMap(([, { answer }]) => answer ?? []));
@@ -91,8 +95,11 @@ export class ModelSteps<State> {
 
   step(state: number, call: number): ModelTransition {
     const steps = this.#steps[call] ??= new Map();
-    let step = steps.get(state);
-    if (step === undefined) steps.set(state, step = this.#computeStep(state, call));
+    const cached = steps.get(state);
+    if (cached !== undefined) return cached;
+    const step = this.#computeStep(state, call);
+    const isObject = this.#states.textAt(step.state) !== undefined;
+    if (isObject || this.#cachedSteps++ < MAX_CACHED_STEPS) steps.set(state, step);
     return step;
   }
 

@@ -205,6 +205,19 @@ describe("assertLinearizable()", () => {
     assert.throws(judged, /10000 trials.*41 operations \(40 without a reply\)/);
   });
 
+  it("counts the orders that it keeps in memory toward the trial limit", () => {
+    let steps = 0;
+    const add = (n: number, by: number) => (steps++, { state: n + by, answer: n + by });
+    const model = { initial: 0, operations: { ...counter().operations, add } };
+    const adds = Array.from({ length: 24 }, (_, i) => op("x", "add", [2 ** i], 0));
+    const operations = [...adds, op("y", "read", [], 1, 2, -1)];
+    assert.throws(
+      () => assertLinearizable(operations, model, { trials: 2_000 }),
+      HistoryTooHardError,
+    );
+    assert.ok(steps < 4_000, `${steps} steps`);
+  });
+
   it("rejects an operation that the model lacks or that ends before it begins", () => {
     assert.throws(() => assertLinearizable([op("x", "get", [], 0, 1)], register()), {
       code: "invalid_option",
