@@ -41,3 +41,20 @@ until: 500ms`);
     assert.equal(small.schedule.faults.length, 1);
   }
 });
+
+costly.test("shrink() without a budget leaves no fault that cannot be injected", async () => {
+  const schedule = await parse(`
+scenario: crashes
+system: ${SYSTEM}
+faults:
+  - { at: 100ms, do: crash, who: counter, for: 200ms }
+  - { at: 200ms, do: crash, who: counter }
+until: 500ms`);
+  const run = { seed: "1", mode: "sim" } as const;
+  const result = await runSchedule(schedule, run);
+  const failure = { schedule, fired: result.fired, seed: "1", culprit: culpritOf(result)! };
+  const small = await shrink({ ...failure, jobs: 1, budget: { runs: 0 } });
+  assert.deepEqual([small.complete, small.schedule.faults.map(({ id }) => id)], [false, ["f1"]]);
+  const fixed = await runSchedule({ ...small.schedule, params: { isFixed: true } }, run);
+  assert.equal(fixed.verdict, "pass");
+});
