@@ -99,3 +99,22 @@ test("an invariant that changes a state misleads no other invariant", () => {
   }
   assert.deepEqual(monitor.evaluate(0).map(({ verdict }) => verdict), ["pass", "pass", "pass"]);
 });
+
+test("an invariant sees the Buffers, errors and cycles of a state", () => {
+  const createState = () => {
+    const error = Object.assign(new RangeError("full"), { code: "ENOSPC" });
+    const log = [{ hash: Buffer.from("ab"), at: new Date(1) }];
+    const data = { log, error, byTerm: new Map([[1, new Set(log)]]), self: {} };
+    return Object.assign(data, { self: data });
+  };
+  const monitor = new InvariantMonitor(
+    {
+      erases: ({ a }) => void a.log[0].hash.fill(0),
+      isEmitted: ({ a }) => assert.deepEqual(a, createState()),
+    },
+    [],
+    true,
+  );
+  monitor.observe(state("a", 1, createState()), 1);
+  assert.deepEqual(monitor.evaluate(0).map(({ verdict }) => verdict), ["pass", "pass"]);
+});
