@@ -283,6 +283,11 @@ test("real work takes a virtual time that the seed determines", async () => {
   assert.deepEqual(order, ["quick", `slow ${REAL_YEAR}`]);
 });
 
+test("scrypt() with an invalid argument throws instead of calling back", async () => {
+  const hash = () => nodeCrypto.scrypt("password", "salt", -1, () => {});
+  await inWorld(1, () => assert.throws(hash, { code: "ERR_OUT_OF_RANGE" }));
+});
+
 test("an unsimulated API call is reported with its source line, even in a fresh module", async () => {
   const { message } = await failureOf(async (world) => {
     const ref = await world.spawn((await world.load<typeof Client>(CLIENT)).default);
