@@ -1,9 +1,9 @@
-import { build } from "esbuild";
-import { OPTIONS } from "./compile.mjs";
+import { posix } from "node:path";
+import { init, parse } from "es-module-lexer";
 
 /**
  * @typedef {object} ImportGraph
- * @property {ReadonlyMap<string, readonly string[]>} exports the names that each module exports
+ * @property {ReadonlyMap<string, readonly string[]>} exports the values that each module exports
  * @property {(path: string) => readonly string[]} importsOf the static imports of a module
  * @property {(paths: readonly string[]) => ReadonlySet<string>} needsOf the modules, and all that
  * they import statically
@@ -16,28 +16,24 @@ import { OPTIONS } from "./compile.mjs";
  * @returns {Promise<ImportGraph>}
  */
 export async function readImportGraph(modules) {
-  const { metafile } = await build({
-    ...OPTIONS,
-    entryPoints: [...modules.keys()],
-    outdir: "dist",
-    bundle: true,
-    splitting: true,
-    packages: "external",
-    sourcemap: false,
-    write: false,
-  });
-  const exports = new Map(
-    Object.values(metafile.outputs).flatMap(({ entryPoint, exports }) =>
-      entryPoint === undefined ? [] : [[entryPoint, exports]]
-    ),
+  await init();
+  const statements = new Map(
+    [...modules].map(([path, text]) => [path, readStatements(path, text)]),
   );
   /** @param {string} path */
-  const importsOf = (path) => {
-    if (!(path in metafile.inputs)) throw new Error(`The build names the missing module ${path}`);
-    return metafile.inputs[path].imports
-      .filter(({ kind, external }) => kind === "import-statement" && !external)
-      .map(({ path }) => path);
+  const statementsOf = (path) => {
+    const found = statements.get(path);
+    if (found === undefined) throw new Error(`The build needs the missing module ${path}`);
+    return found;
   };
+  /** @param {string} path @returns {string[]} */
+  const exportsOf = (path) => {
+    const { names, reexported } = statementsOf(path);
+    const inherited = reexported.flatMap(exportsOf).filter((name) => name !== "default");
+    return [...new Set([...names, ...inherited])].sort();
+  };
+  const exports = new Map([...modules.keys()].map((path) => [path, exportsOf(path)]));
+  const importsOf = (/** @type {string} */ path) => statementsOf(path).imported;
   /** @param {readonly string[]} paths */
   const needsOf = (paths) => {
     const needs = new Set(paths);
@@ -47,4 +43,25 @@ export async function readImportGraph(modules) {
     return needs;
   };
   return { exports, importsOf, needsOf };
+}
+
+/**
+ * Returns the modules that a module imports statically, the modules that it exports with `*`, and
+ * its other exports. Types and packages are left out.
+ *
+ * @param {string} path
+ * @param {string} text
+ */
+function readStatements(path, text) {
+  const [imports, exports] = parse(text, path);
+  const statics = imports.filter(({ type, typeOnly, specifier }) =>
+    (type === "static" || type === "reexport-star") && !typeOnly && specifier.startsWith(".")
+  );
+  const toPath = ({ specifier }) => posix.join(path, "..", specifier);
+  return {
+    imported: statics.map(toPath),
+    reexported: statics.filter(({ type }) => type === "reexport-star").map(toPath),
+    names: exports.filter(({ type, typeOnly }) => type !== "reexport-all" && !typeOnly)
+      .map(({ name }) => name),
+  };
 }
