@@ -15,6 +15,7 @@ import { ALIAS, globalProcess, packages } from "./packages.mjs";
 import { put } from "./put.mjs";
 
 const LIB = "dist/lib";
+const EMPTY_SOURCE_MAP = JSON.stringify({ version: 3, sources: [], names: [], mappings: "" });
 const CLI_MODULE = "src/cli/main.ts";
 /**
  * The preamble of a CommonJS thread script. It replaces `import.meta.url` and `import()`. Code from
@@ -109,7 +110,7 @@ export async function bundle(all) {
 
 /**
  * Adds placeholder content for the sources in a source map that the package does not ship.
- * Otherwise, Vite warns about each missing source.
+ * Otherwise, Vite warns about each missing source. Empties a map that has only such sources.
  *
  * @param {string} path
  */
@@ -119,7 +120,8 @@ function stubUnshippedSources(path) {
   const sourcesContent = map.sources.map((source) =>
     /^\.\.\/\.\.\/(src|workers)\//.test(source) ? null : " "
   );
-  if (sourcesContent.includes(" ")) put(path, JSON.stringify({ ...map, sourcesContent }));
+  if (!sourcesContent.includes(null)) put(path, EMPTY_SOURCE_MAP);
+  else if (sourcesContent.includes(" ")) put(path, JSON.stringify({ ...map, sourcesContent }));
 }
 
 /**
