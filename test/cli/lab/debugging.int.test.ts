@@ -107,6 +107,7 @@ test("a pause in an actor's file is no stall of a run", { skip }, async () => {
   await using dir = await createProject(500);
   const { stderr } = run(dir, [...DEBUGGED, ...PROGRAM.slice(1), "run", "x.yaml"]);
   assert.match(stderr, /paused at file:.*system\.mjs:8$/m);
+  assert.match(stderr, /Unless a debugger holds it, the run made no progress/);
 });
 
 test("a pause in the real work that a test awaits is no stall of everySeed", { skip }, async () => {
