@@ -41,6 +41,15 @@ test("an ask that is aborted during a restart does not reach the successor", asy
   assert.deepEqual(t.heard, ["kept"]);
 });
 
+test("an ask that waits for a restart rejects with noproc if its machine leaves", async () => {
+  using t = await connect();
+  t.remote.tell.say("crash");
+  const rejected = assert.rejects(t.remote.ask.say("late"), { code: "noproc", delivered: "no" });
+  await t.processes.advance(70);
+  await t.server.shutdown({ timeout: 100 });
+  await rejected;
+});
+
 for (const leaver of ["server", "client"]) {
   test(`handled tells are not reported as lost when the ${leaver} shuts down`, async () => {
     using t = await connect();

@@ -2,6 +2,7 @@
 
 import type { ActorContext, ActorRef, AnyRef, NameRef, Protocol } from "../../../actors/mod.ts";
 import {
+  AskAbortedError,
   MailboxFullError,
   NOPROC,
   NoProcError,
@@ -258,6 +259,10 @@ export class IncomingCalls {
       value = await (ask[method] as (...args: unknown[]) => Promise<unknown>)(...args);
     } catch (error) {
       if (signal.aborted) return;
+      // The gateway is stopping, and no longer waits for a restart. The caller has aborted nothing.
+      if (name !== undefined && error instanceof AskAbortedError && error.delivered === "no") {
+        return fail(new NoProcError(name, method, NOPROC, "no"));
+      }
       try {
         return fail(toError(error));
       } catch (why) {
