@@ -23,12 +23,13 @@ interface TriggerContext {
  */
 export type TriggerCallback = (count: number, event?: SystemEvent) => void;
 
-/** Calls `fire` each time `trigger` is due, until `context.until` or disposal of the result. */
+/** Calls `fire` each time `trigger` is due, until either `until` or disposal of the result. */
 export function armTrigger(
   trigger: Trigger,
-  context: TriggerContext,
+  run: TriggerContext,
   fire: TriggerCallback,
 ): Disposable {
+  const context = { ...run, until: Math.min(trigger.until ?? Infinity, run.until) };
   if ("at" in trigger) return armAt(trigger, context, fire);
   return "every" in trigger ? armEvery(trigger, context, fire) : armEvent(trigger, context, fire);
 }
@@ -47,15 +48,14 @@ function armAt(
 
 /** Calls `fire` repeatedly at the trigger's interval, between its `from` and `until` times. */
 function armEvery(
-  { every, from = 0, until }: TriggerWith<"every">,
+  { every, from = 0 }: TriggerWith<"every">,
   context: TriggerContext,
   fire: TriggerCallback,
 ): Disposable {
-  const end = Math.min(until ?? Infinity, context.until);
   let timer: Disposable | undefined;
   const next = (after: number, count: number): void => {
     const time = roundToGrid(after + sampleSpan(every, context.random(count).stream("every")));
-    timer = time > end ? undefined : context.at(time, () => {
+    timer = time > context.until ? undefined : context.at(time, () => {
       next(time, count + 1);
       fire(count);
     });

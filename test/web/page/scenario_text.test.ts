@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario } from "../../../src/lab.ts";
 import { FAULT_OFFERS, HEAL } from "../../../src/web/page/fault_offers.ts";
+import { listActiveFaults } from "../../../src/web/page/history/active_faults.ts";
+import { RunHistory } from "../../../src/web/page/history/history.ts";
+import { simulateOpening } from "../../../src/web/page/opening.ts";
 import { withFault, withoutFault, withSeed } from "../../../src/web/page/scenario_text.ts";
 import { costly } from "../../support/costly.ts";
 
@@ -68,6 +71,42 @@ until: 1s
   const [, repeated, undo] = schedule.faults;
   assert.equal(Object(repeated!.when).until, 1_000);
   assert.deepEqual([undo!.when, undo!.with], [{ at: 1_000 }, { faults: ["f2", "f1"] }]);
+});
+
+function simulate(text: string, ms: number) {
+  return simulateOpening({ text, seed: "1" }, { lines: Infinity, ms });
+}
+
+costly.test("a fault during the recovery fires no entry that the end had stopped", async () => {
+  const text = `scenario: s
+cluster: { latency: 1ms..3ms }
+faults:
+  - { at: 150ms, do: crash, who: tracker, hold: true }
+  - { when: { event: win }, do: crash, who: tracker }
+  - { at: 199ms..230ms, do: pause, who: follower }
+until: 200ms
+`;
+  const { lines } = await simulate(text, Infinity);
+  const end = lines.at(-1)!.t;
+  assert.ok(lines.some(({ kind, t }) => kind === "election.win" && t > 230 && t < end));
+  const edited = await simulate(withFault(text, { verb: "crash", who: "peer-2" }, end), end);
+  assert.deepEqual(edited.lines.filter(({ t }) => t < end), lines.filter(({ t }) => t < end));
+});
+
+costly.test("ending one injection of a repeating fault leaves the others active", async () => {
+  const text = "scenario: s\nfaults: [{ at: every 50ms, do: link, who: one, loss: 0.1 }]\n";
+  const listAt = async (text: string, t: number) => {
+    const { run, lines } = await simulate(text, t);
+    const history = new RunHistory(run.peers);
+    history.add(lines, t);
+    return listActiveFaults(history, t);
+  };
+  const faults = await listAt(text, 160);
+  assert.equal(faults.length, 3);
+  for (const ended of faults.slice(0, 2)) {
+    const edited = withFault(text, { verb: "undo", with: { faults: ended.ids } }, 160);
+    assert.deepEqual(await listAt(edited, 170), faults.filter((one) => one !== ended));
+  }
 });
 
 test("withoutFault() keeps the end and the ID of each other fault", async () => {

@@ -199,12 +199,14 @@ export class FaultRunner implements HeldDown {
   }
 
   /**
-   * Undoes the fault with this ID, or every injection of the planned fault with this ID. Returns
-   * the IDs of the undone faults.
+   * Undoes the fault with this ID, or every injection of the planned fault with this ID. The
+   * first injection has the planned fault's ID, so the suffix `.1` names it alone. Returns the IDs
+   * of the undone faults.
    */
   undo(id: string): Promise<string[]> {
-    const active = [...this.#active.values()];
-    return this.#endTogether(active.filter(({ fired }) => fired.id === id || fired.planned === id));
+    const isNamed = ({ fired }: ActiveFault): boolean =>
+      [fired.id, fired.planned, `${fired.id}.1`].includes(id);
+    return this.#endTogether([...this.#active.values()].filter(isNamed));
   }
 
   /** No fault waits for another, because a restart can depend on a disk or on the registry. */

@@ -47,11 +47,11 @@ export const GROUP_WORDS: readonly string[] = [
 
 /**
  * When a fault or workload action fires: once (`at`), repeatedly (`every`), or after an `event`.
- * Times are milliseconds since the start of the run.
+ * Times are milliseconds since the start of the run. No trigger fires after its `until`.
  */
 export type Trigger =
   /** Fires once, at this time in milliseconds since the start of the run. */
-  | { readonly at: Span }
+  | { readonly at: Span; readonly until?: number }
   /**
    * Fires repeatedly at the interval `every`, optionally limited to the period from `from` to
    * `until`.
@@ -67,6 +67,8 @@ export type Trigger =
     readonly where?: Readonly<Record<string, unknown>>;
     /** Delay after the event, in milliseconds. Default: 0. */
     readonly after?: Span;
+    /** The latest time at which the trigger fires. Default: the `until` of the run. */
+    readonly until?: number;
   };
 
 /**

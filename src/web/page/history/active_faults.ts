@@ -21,7 +21,8 @@ const MAX_PART_GAP_MS = 50;
 
 export function listActiveFaults(history: RunHistory, t: number): ActiveFault[] {
   const groups: FaultPeriod[][] = [];
-  for (const fault of history.faults.at(t)) {
+  const active = history.faults.at(t);
+  for (const fault of active) {
     const last = groups.at(-1)?.at(-1);
     if (fault.verb === "link" && fault.to - fault.from <= SINGLE_MESSAGE_FAULT_MS) continue;
     if (last !== undefined && isNextPart(last, fault)) groups.at(-1)!.push(fault);
@@ -31,7 +32,10 @@ export function listActiveFaults(history: RunHistory, t: number): ActiveFault[] 
     const { verb, details, peers } = parts[0]!;
     const links = parts.flatMap(({ links }) => links);
     return {
-      ids: parts.map(({ id }) => id),
+      // The ID of a repeating fault's first injection also names the later injections.
+      ids: parts.map(({ id }) =>
+        active.some((one) => one.id.startsWith(`${id}.`)) ? `${id}.1` : id
+      ),
       verb,
       label: nameFault(parts[0]!),
       targets: (links.length > 0 ? findHubs(links) : peers).map((peer) => history.peers[peer]!),
