@@ -1,9 +1,7 @@
 // Describes a saved run that is embedded in a page, and builds the scenario that reproduces it.
 
-import { concretise } from "../../lab/run/mod.ts";
-import type { RunResult, TraceLine } from "../../lab/run/mod.ts";
-import { writeYaml } from "../../lab/scenario/mod.ts";
-import type { Schedule } from "../../lab/scenario/mod.ts";
+import { concretise, type RunResult, type TraceLine } from "../../lab/run/mod.ts";
+import { type Schedule, writeYaml } from "../../lab/scenario/mod.ts";
 import { dropRunSpecificNotes } from "./history/notes.ts";
 import type { RunInfo, RunOutcome, RunSpec } from "./source.ts";
 

@@ -3,8 +3,7 @@
 
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { pluralize } from "../../actors/util/text.ts";
-import type { Markup } from "../../lab/report/html.ts";
-import { html, htmlPage } from "../../lab/report/html.ts";
+import { html, htmlPage, type Markup } from "../../lab/report/html.ts";
 import { ROW_HEIGHT_PX, SequenceGrid } from "../../lab/report/sequence_grid.ts";
 import type { TraceLine } from "../../lab/run/mod.ts";
 import type { SeedFailedError, TraceEntry } from "../../actors/simulation/mod.ts";

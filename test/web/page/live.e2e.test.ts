@@ -20,6 +20,7 @@ test(
     await dir.write(`shared/peer-1/${HOSTILE}`, "hello");
     await dir.write("shared/peer-1/photo\u202egpj.exe", "no photo");
     for (const peer of ["peer-2", "peer-3"]) await dir.write(`shared/${peer}/common.txt`, "all");
+    for (const peer of ["peer-1", "peer-2"]) await dir.write(`shared/${peer}/notes.txt`, peer);
     // The fake cluster has no actors, so the Actors tab shows those of this system.
     await using system = await createSystem();
     const peers = ["peer-1", "peer-2"].map((id) =>
@@ -51,6 +52,17 @@ test(
       assert.doesNotMatch(await page.title(), /taken/);
       await page.getByRole("cell", { name: "photo\\u{202e}gpj.exe", exact: true }).waitFor();
       assert.deepEqual(await barriersOf(page), []);
+
+      // A double click requests one download. Another file of the same name gets its own.
+      await page.route("**/ask", (route) => {
+        if (route.request().postDataJSON().method !== "peer.download") return route.continue();
+      });
+      for (const get of await page.getByRole("button", { name: "get notes.txt" }).all()) {
+        await get.dblclick();
+      }
+      await page.getByText("waiting for peer-3").nth(1).waitFor();
+      await page.getByRole("tab", { name: "Transfers" }).click();
+      assert.equal(await page.getByText("waiting for peer-3").count(), 2);
 
       const faults = page.getByRole("region", { name: "Faults" });
       assert.deepEqual(

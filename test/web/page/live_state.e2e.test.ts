@@ -46,6 +46,9 @@ test("the live page shows faults that are older than its history, and marks the 
   // Heal also restarts a peer that another client holds down.
   await remote.faultCommands.crash("peer-5", undefined, { hold: true });
   await page.getByRole("button", { name: "End: peer-5 down" }).waitFor();
+  // In the past, the button could restart a peer that has since come back.
+  await page.getByRole("button", { name: "pause", exact: true }).first().click();
+  await page.getByRole("button", { name: "End: peer-5 down", disabled: true }).waitFor();
   await press(page, "heal");
   await page.getByRole("list", { name: "Active faults" }).waitFor({ state: "hidden" });
   await page.getByText(/leads in epoch/).waitFor();

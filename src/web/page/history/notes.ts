@@ -10,11 +10,7 @@ import type { RunHistory, TimedNote } from "./history.ts";
  */
 export function dropRunSpecificNotes(schedule: Schedule): Schedule {
   const { notes, ...rest } = schedule;
-  return namesPeer(notes) ? rest : schedule;
-}
-
-function namesPeer(notes: unknown): boolean {
-  return Array.isArray(notes) && notes.some((note) => /\bpeer-\d/i.test(note?.say));
+  return notes?.some(({ say }) => /\bpeer-\d/i.test(say)) ? rest : schedule;
 }
 
 /**

@@ -10,8 +10,7 @@ import { FAULT_OFFERS } from "../../fault_offers.ts";
 import type { Message } from "../../history/messages.ts";
 import type { Frame } from "../../history/frame.ts";
 import { computeFrame, describeRejection, getDisplayKind } from "../../history/frame.ts";
-import type { Step } from "../../history/steps.ts";
-import { isGuess } from "../../history/steps.ts";
+import { isGuess, type Step } from "../../history/steps.ts";
 import { Phrase } from "../phrase.tsx";
 import type { Point, RingSizes, Wall } from "./geometry.ts";
 import {

@@ -49,9 +49,9 @@ export function Files(
   const receivers = to === "" ? rankReceivers(history, peers) : [to];
   const get: StartDownload = async ({ fileId, name, size }, peer, speed) => {
     const { requests } = source;
-    // A second request would keep the download running after the user has stopped the first.
-    if (requests.value.some((one) => one.peer === peer && one.name === name)) return;
     const request = { peer, name, fileId };
+    // A second request would keep the download running after the user has stopped the first.
+    if (requests.value.some((one) => JSON.stringify(one) === JSON.stringify(request))) return;
     requests.value = [request, ...requests.value];
     try {
       if (speed === "slow") await slowDownLine(source, peer, size);

@@ -1,7 +1,6 @@
 // The data source of the live page. It polls the server for events and sends it faults to inject.
 
-import type { Signal } from "@preact/signals";
-import { signal } from "@preact/signals";
+import { type Signal, signal } from "@preact/signals";
 import { untimedFaultToFile } from "../../../../lab/scenario/to_file.ts";
 import type { ClusterUpdate, LiveEvent, LiveStatus } from "../../../live/protocol.ts";
 import { fetchPromptly } from "../fetch_promptly.ts";

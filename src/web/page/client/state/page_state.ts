@@ -127,6 +127,11 @@ export class PageState {
 
   // ------------------------------------------------------------ views and selection
 
+  /** Whether the page shows the past of a running cluster. */
+  get isPast(): boolean {
+    return this.returnToPresent !== undefined && !this.player.following.value;
+  }
+
   /** The current state, for the URL and for undo. Not available for a live cluster. */
   get location(): PageLocation {
     return {
@@ -415,6 +420,7 @@ export class PageState {
     this.#enqueue(async () => {
       const before = this.location;
       if (text === before.spec.text) return;
+      this.player.faultProblem.value = undefined;
       await this.source.scenarios!.edit(text);
       this.#recordChange(before);
     });

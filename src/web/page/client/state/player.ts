@@ -5,8 +5,7 @@ import type { TraceLine } from "../../../../lab/run/mod.ts";
 import { RunHistory } from "../../history/history.ts";
 import { Pace } from "../../history/pace.ts";
 import type { IndexedRun } from "../../history/frame.ts";
-import type { Step } from "../../history/steps.ts";
-import { buildSteps, stepAt } from "../../history/steps.ts";
+import { buildSteps, type Step, stepAt } from "../../history/steps.ts";
 import type { ManualFault, RunInfo, RunListener, RunOutcome, Source, Trace } from "../../source.ts";
 
 /** The selectable playback speeds, in milliseconds of run time per real millisecond. */

@@ -26,7 +26,7 @@ export function ActiveFaults({ stage }: { readonly stage: PageState }): JSX.Elem
                 type="button"
                 data-fault
                 aria-label={`End: ${name}`}
-                disabled={source.can.refusal("restart") !== undefined}
+                disabled={stage.isPast || source.can.refusal("restart") !== undefined}
                 onClick={() => stage.endFaults([fault])}
               >
                 End

@@ -77,7 +77,7 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
         )}
       </div>
       {!isAdvanced && <Problem text={player.faultProblem.value} />}
-      {current !== undefined && !isAdvanced && !isPast(stage) && (
+      {current !== undefined && !isAdvanced && !stage.isPast && (
         <div class="acts">
           {step === undefined
             ? <SuggestedFaults {...{ stage, loaded: current, t }} />
@@ -93,13 +93,9 @@ function capitalizePeers(text: string): string {
   return text.split("\n").map(printable).join("\n").replace(PEER_AT_SENTENCE_START, "P");
 }
 
-function isPast({ player, returnToPresent }: PageState): boolean {
-  return returnToPresent !== undefined && !player.following.value;
-}
-
 /** Says whether the page shows the present of a running cluster, and offers the way back to it. */
 function Tense({ stage }: { readonly stage: PageState }): JSX.Element {
-  if (isPast(stage)) {
+  if (stage.isPast) {
     return (
       <p key="past" class="kicker tense">
         <b>○ This is the past.</b>
@@ -244,9 +240,8 @@ function SuggestedFaults(
   const active = listActiveFaults(history, t);
   const walls = active.filter(({ blocked }) => blocked.length > 0);
   const pause = active.find(({ verb }) => verb === "pause");
-  const isCut = walls.length > 0;
   const chooseAction = (): [name: string, act: () => void] => {
-    if (isCut) return ["Heal the network", () => stage.endFaults(walls)];
+    if (walls.length > 0) return ["Heal the network", () => stage.endFaults(walls)];
     if (pause) return [`Resume ${listPeers(pause.targets)}`, () => stage.endFaults([pause])];
     if (tracker !== undefined) {
       return [`Crash ${tracker}`, () => stage.injectOffer(FAULT_OFFERS.crash[0]!, [target])];
@@ -276,7 +271,7 @@ function SuggestedFaults(
       </button>
       {history.faults.all.some(({ from }) => from <= t) && (
         <div key="faults" class="more">
-          {tracker !== undefined && !isCut && (
+          {tracker !== undefined && walls.length === 0 && (
             <>
               {soft("Pause", () => stage.injectOffer(FAULT_OFFERS.pause[0]!, [target]))}
               {count > 1 && soft("Partition", () => stage.partition(listMinorityWithTracker()))}
