@@ -3,10 +3,18 @@
 import process from "node:process";
 import type { SystemEvent } from "../../actors/mod.ts";
 import { MESSAGE_POSTED, METHODS_LISTED } from "../../actors/runtime/core/posted_messages.ts";
+import type { HostedSystem } from "../../actors/runtime/core/system.ts";
 import { type ActorSystem, clockStart, threadClock } from "../../actors/runtime/mod.ts";
 import type { SystemModuleOptions } from "./api.ts";
 import { LagMeter } from "../core/lag_meter.ts";
 import { LiveMessages, type SentMessage } from "./live_messages.ts";
+
+const EVENT_WAIT_MS = 5_000;
+
+/** Resolves with whether all the events that the threads have emitted so far have arrived. */
+export function awaitEvents(system: ActorSystem): Promise<boolean> {
+  return (system as HostedSystem).awaitEvents(EVENT_WAIT_MS);
+}
 
 /** The options of a module that describe only simulated threads and disks. */
 const SIMULATION_OPTIONS = ["startLatency", "disk", "sharedFolders", "freshModules"] as const;
@@ -54,8 +62,7 @@ export class LiveProbes implements Disposable {
   /** Returns the messages that have been sent so far. */
   async collectMessages(system: ActorSystem): Promise<SentMessage[]> {
     const end = system.now();
-    // Each thread sends its buffered reports before it replies. After a shutdown, all have arrived.
-    await system.inspect().catch(() => {});
+    await awaitEvents(system);
     return this.#messages.list(end);
   }
 

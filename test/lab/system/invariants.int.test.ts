@@ -9,6 +9,12 @@ test("invariants hold on real threads, whose events arrive in any order", async 
   assert.deepEqual(checks.filter(({ verdict }) => verdict !== "pass"), []);
 });
 
+test("invariants hold on real threads whose events wait for a slow listener", async () => {
+  const text = "params: { listenerMs: 2 }\nuntil: 100ms\nquiet: 60s";
+  const { checks } = await runSystem(RING, text, "live");
+  assert.deepEqual(checks.filter(({ verdict }) => verdict !== "pass"), []);
+});
+
 test("the first violation ends a run on real threads", async () => {
   const { checks, lines } = await runSystem(RING, "params: { copyAt: 20 }\nuntil: 1h", "live");
   const failed = checks.filter(({ verdict }) => verdict !== "pass");

@@ -36,6 +36,9 @@ export const work: SystemModule["work"] = async ({ system, registry, params, sle
   heard = new Set();
   const finished = new Promise<void>((resolve) => {
     system.on("state", ({ data }) => {
+      // A slow listener lets the events of all threads pile up behind their replies.
+      const end = performance.now() + Number(params["listenerMs"] ?? 0);
+      while (performance.now() < end);
       heard.add(data["actor"]);
       if (data["round"] === LAST_ROUND) resolve();
     });
