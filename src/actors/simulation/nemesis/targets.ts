@@ -44,6 +44,7 @@ export class Targets {
   /** The workers, least recently active first. */
   readonly #workers = new Map<ActorId, KnownActor>();
   readonly #threadOwners = new Map<ThreadLoop, KnownActor>();
+  readonly #durableThreads = new Set<string>();
   #usesMainThread = false;
 
   constructor(resources: SharedResources, faults: HostedFaults) {
@@ -59,6 +60,11 @@ export class Targets {
     return this.#usesMainThread;
   }
 
+  /** The threads on which durable keys have run. */
+  get durableThreads(): string[] {
+    return [...this.#durableThreads];
+  }
+
   /** Records that `cell` is about to run. Returns `undefined` unless it is a user's worker. */
   markActive(cell: ActorCell, loop: ThreadLoop): KnownActor | undefined {
     const isInternal = cell.name === REGISTRY_NAME || cell.id === kernelId(loop.node);
@@ -67,6 +73,7 @@ export class Targets {
     this.#workers.delete(cell.id);
     this.#workers.set(cell.id, actor);
     if (cell.ownsThread) this.#threadOwners.set(loop, actor);
+    if (cell.key?.durability !== undefined) this.#durableThreads.add(loop.threadName);
     this.#usesMainThread ||= loop.node === MAIN;
     return actor;
   }
