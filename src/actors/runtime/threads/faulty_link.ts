@@ -135,8 +135,8 @@ export class FaultyLink {
     }
     if (rule.blocked) return this.#events.dropped(envelope, "blocked");
     if (this.#chance(rule.loss)) return this.#events.dropped(envelope, "lost");
-    const { lane } = rule;
-    const due = lane === undefined ? batchDue : this.#clock.now() + this.#travelTime(rule);
+    const hasOwnDelay = rule.delay !== linkRule.delay || rule.jitter !== linkRule.jitter;
+    const due = hasOwnDelay ? this.#clock.now() + this.#travelTime(rule) : batchDue;
     if (this.#chance(rule.duplication)) {
       const again = due + this.#travelTime(rule);
       this.#post({ packed, transfer: [] }, { due: again, isOrdered: false });
@@ -145,7 +145,7 @@ export class FaultyLink {
       const extra = this.#travelTime(rule) + this.#random.next() * MAX_REORDER_DELAY_MS;
       return this.#post(message, { due: due + extra, isOrdered: false });
     }
-    this.#post(message, { due, isOrdered: true, lane });
+    this.#post(message, { due, isOrdered: true, lane: rule.lane });
   }
 
   #chance(probability: number): boolean {
