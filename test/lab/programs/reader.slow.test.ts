@@ -200,7 +200,7 @@ test("the types of c.start() and c.link() accept the keys of a file", () => {
   const _start: Parameters<Controls["start"]>[0] = ofFile;
   const link: Omit<Required<LinkArguments>, "duplication" | "reordering" | "blocked" | "held"> = {
     ...{ id: "a", for: "1s..2s", both: true, only: "vote", delay: "1ms", jitter: "1ms" },
-    ...{ loss: "1%", duplicate: "1%", reorder: "1%", block: true, hold: true },
+    ...{ loss: "1%", duplicate: "1%", reorder: "1%", block: true, hold: true, ordered: true },
   };
   const keys = casesOf("faults").filter(({ create }) => create({})["do"] === "link");
   assert.deepEqual(keys.map(({ key }) => key).sort(), [...Object.keys(link), "to", "who"].sort());
