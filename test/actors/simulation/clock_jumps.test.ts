@@ -1,33 +1,40 @@
-// Which threads random jumps of the wall clock reach.
+// Which systems random jumps of the wall clock reach.
 
 import { everySeed } from "../../../src/testing.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, child, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
 
-type Watch = { measureSkew(): number };
+const start = actor(() => ({ now: () => Date.now() }));
+const watch = child({ id: "watch", name: "watch", start, placement: "thread" });
+const faults = ["clock", "pause"] as const;
 
-test("random clock jumps reach other actors, but postpone no alarm of a durable key", async () => {
+test("a random jump of another thread's clock postpones no alarm of a durable key", async () => {
   const reminder = actor(async (ctx) => {
     const count = await ctx.state(0);
     ctx.onAlarm(() => count.value++);
-    return { remind: () => void (count.alarm = Date.now() + 10), count: () => count.value };
+    return { remindAt: (time) => void (count.alarm = time), count: () => count.value };
   });
   const storage = sqliteStorage(":memory:");
-  const reminders = keyed({ name: "reminder", start: reminder, storage, placement: "thread" });
-  const start = actor(() => ({ measureSkew: () => Date.now() - performance.now() }));
-  const watch = child({ id: "watch", name: "watch", start, placement: "thread" });
-  let hasJumped = false;
+  const reminders = keyed({ name: "reminder", start: reminder, storage });
   await everySeed(20, async (world) => {
     const key = world.registry.via(reminders, "ada");
-    const skews: number[] = [];
     for (let round = 1; round <= 3; round++) {
-      await key.ask.remind();
-      skews.push(await world.registry.via<Watch>("watch").ask.measureSkew());
+      await key.ask.remindAt(await world.registry.via("watch").ask.now() + 10);
       await world.advance(90);
       assert.equal(await key.ask.count(), round);
     }
-    hasJumped ||= Math.max(...skews) - Math.min(...skews) > 50;
-  }, { root: supervisor({}, [reminders, watch]), faults: ["clock"] });
-  assert.ok(hasJumped);
+  }, { root: supervisor({}, [reminders, watch]), faults });
+});
+
+test("a wall clock jumps in a system without durable keys", async () => {
+  const search = everySeed(20, async (world) => {
+    for (let round = 1; round <= 3; round++) {
+      const before = Date.now();
+      const time = await world.registry.via("watch").ask.now();
+      assert.ok(before <= time && time <= Date.now(), "the clock has jumped");
+      await world.advance(90);
+    }
+  }, { root: supervisor({}, [watch]), faults });
+  await assert.rejects(search, /the clock has jumped/);
 });

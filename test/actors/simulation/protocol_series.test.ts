@@ -25,7 +25,7 @@ function listFaults(draw: typeof drawEpisodes, kinds: readonly RandomFaultKind[]
     profile: {
       moments: MOMENTS,
       actors: ACTORS,
-      durableThreads: [],
+      hasDurableKeys: false,
       methods: ["prepare", "promise"],
       broadcasts: [["prepare", ["s1", "s2"]]],
       timers: [20],

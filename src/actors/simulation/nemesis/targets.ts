@@ -44,7 +44,7 @@ export class Targets {
   /** The workers, least recently active first. */
   readonly #workers = new Map<ActorId, KnownActor>();
   readonly #threadOwners = new Map<ThreadLoop, KnownActor>();
-  readonly #durableThreads = new Set<string>();
+  #hasDurableKeys = false;
   #usesMainThread = false;
 
   constructor(resources: SharedResources, faults: HostedFaults) {
@@ -60,9 +60,9 @@ export class Targets {
     return this.#usesMainThread;
   }
 
-  /** The threads on which durable keys have run. */
-  get durableThreads(): string[] {
-    return [...this.#durableThreads];
+  /** Whether a durable key has run. */
+  get hasDurableKeys(): boolean {
+    return this.#hasDurableKeys;
   }
 
   /** Records that `cell` is about to run. Returns `undefined` unless it is a user's worker. */
@@ -73,7 +73,7 @@ export class Targets {
     this.#workers.delete(cell.id);
     this.#workers.set(cell.id, actor);
     if (cell.ownsThread) this.#threadOwners.set(loop, actor);
-    if (cell.key?.durability !== undefined) this.#durableThreads.add(loop.threadName);
+    this.#hasDurableKeys ||= cell.key?.durability !== undefined;
     this.#usesMainThread ||= loop.node === MAIN;
     return actor;
   }
