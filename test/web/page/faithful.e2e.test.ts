@@ -55,6 +55,17 @@ describe("the player", { skip: noBrowser }, () => {
       .waitFor();
   });
 
+  it("refuses a fault after the end that would change the downloads before it", async () => {
+    const scenario = `scenario: s
+cluster: { peers: 3, files: { per-peer: 1, size: 512KiB }, limits: { up: 1MiB/s } }
+work: [{ at: 10ms, do: download, who: all, file: peer-1-1.bin, arrivals: { interval: 100ms } }]
+until: 50ms
+`;
+    const { page } = await play({ scenario, hash: "#t=150" });
+    await page.keyboard.press("c");
+    await page.getByRole("region", { name: "Caption" }).getByText('raise "until"').waitFor();
+  });
+
   it("gives no finite cost to an outage that only the end of the run heals", async () => {
     const fault = "{ at: 100ms, do: crash, who: majority, hold: true, id: hand-1 }";
     const { page } = await play({ scenario: `${SHORT}faults: [${fault}]\n`, hash: "#view=pair" });

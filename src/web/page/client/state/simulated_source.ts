@@ -119,7 +119,11 @@ export class SimulatedSource implements Source, ScenarioControls {
   async inject(fault: ManualFault, at: number): Promise<void> {
     const spec = this.#spec;
     const { simulator } = await this.#start();
-    this.play({ ...spec, text: await simulator.withFault(spec.text, fault, at) });
+    const text = await simulator.withFault(spec.text, fault, at);
+    if (await simulator.isLateFault(spec, at)) {
+      await this.#runInBackground((background) => background.checkLateFault(spec, text, at));
+    }
+    this.play({ ...spec, text });
   }
 
   async edit(text: string): Promise<void> {
