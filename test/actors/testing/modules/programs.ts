@@ -104,6 +104,9 @@ export const PROGRAMS: Record<string, Record<string, string>> = {
     "main.js":
       'import a from "./a.cjs"; export default async () => [a, await import("./absent.js").catch((e) => e.code)];',
   },
+  "an optional package": {
+    "main.js": 'export default () => import("absent").catch((e) => e.code);',
+  },
   "sloppy CommonJS, its cycles and its cache": {
     "b.cjs": 'exports.seen = require("./a.cjs").first; exports.hasParent = Boolean(module.parent);',
     "a.cjs": `implicitGlobal = 1; exports.first = 1; exports.b = require("./b.cjs");

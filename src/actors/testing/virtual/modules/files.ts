@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { ModuleExports } from "../../../runtime/core/import_module.ts";
+import { RUNTIME } from "../../../runtime/core/platform.ts";
 import { warnOnce } from "../../../validate.ts";
 import type { Fn } from "../patch.ts";
 import { compileScript, parseText } from "./compile.ts";
@@ -73,7 +74,7 @@ export async function prepareImport(
   const key = [specifier, importer?.url, type].join("\0");
   const known = prepared.get(key);
   if (known !== undefined) return known;
-  const url = importer?.resolve(specifier) ?? specifier;
+  const url = importer === undefined ? specifier : resolveImport(specifier, importer);
   await link(url, type);
   const root = await findImported(url, specifier, type);
   for (const [file, name, type] of listMissingDependencies(root)) {
@@ -81,6 +82,16 @@ export async function prepareImport(
   }
   prepared.set(key, root);
   return root;
+}
+
+/** On Deno, the error of `import()` has a code, but that of `import.meta.resolve()` has none. */
+function resolveImport(specifier: string, importer: ModuleText): string {
+  try {
+    return importer.resolve(specifier);
+  } catch (error) {
+    if (RUNTIME === "deno") (error as { code?: string }).code ??= "ERR_MODULE_NOT_FOUND";
+    throw error;
+  }
 }
 
 /** Reads the file that `require.resolve(specifier)` has found at `path`, and all of its imports. */
