@@ -25,3 +25,7 @@ costly.test("a fault is accepted during downloads, and after the end if they wer
   await assert.doesNotReject(crashAt(40, "50ms", "who: all, arrivals: { interval: 100ms }"));
   await assert.doesNotReject(crashAt(1_010, "1s", "who: peer-3"));
 });
+
+costly.test("a fault after the end is accepted if it shifts a download imperceptibly", async () => {
+  await assert.doesNotReject(crashAt(478, "300ms", "who: all"));
+});
