@@ -4,6 +4,7 @@ import { everySeed } from "../../../src/testing.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, child, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
+import { postgresLeases, singleton } from "../../../src/mod.ts";
 
 const start = actor(() => ({ now: () => Date.now() }));
 const watch = child({ id: "watch", name: "watch", start, placement: "thread" });
@@ -37,4 +38,17 @@ test("a wall clock jumps in a system without durable keys", async () => {
     }
   }, { root: supervisor({}, [watch]), faults });
   await assert.rejects(search, /the clock has jumped/);
+});
+
+test("no random jump reaches the store of a singleton, whose clock decides the epochs", async () => {
+  const lease = postgresLeases({ query: () => Promise.reject(new Error("never called")) });
+  const root = supervisor({}, [singleton({ name: "cron", start, lease, ttl: 300 })]);
+  const jumped = new Set<string>();
+  await everySeed(10, async (world) => {
+    for (let round = 1; round <= 10; round++) {
+      await world.advance(50);
+      for (const { verb, actors } of world.faults.active()) jumped.add(`${verb} ${actors}`);
+    }
+  }, { root, faults: ["clock"] });
+  assert.deepEqual([...jumped].sort(), ["clock cron/a", "clock cron/b", "clock cron/c"]);
 });

@@ -26,6 +26,7 @@ function listFaults(draw: typeof drawEpisodes, kinds: readonly RandomFaultKind[]
       moments: MOMENTS,
       actors: ACTORS,
       hasDurableKeys: false,
+      leaseStores: [],
       methods: ["prepare", "promise"],
       broadcasts: [["prepare", ["s1", "s2"]]],
       timers: [20],

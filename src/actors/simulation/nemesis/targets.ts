@@ -44,6 +44,7 @@ export class Targets {
   /** The workers, least recently active first. */
   readonly #workers = new Map<ActorId, KnownActor>();
   readonly #threadOwners = new Map<ThreadLoop, KnownActor>();
+  readonly #leaseStores = new Set<string>();
   #hasDurableKeys = false;
   #usesMainThread = false;
 
@@ -63,6 +64,11 @@ export class Targets {
   /** Whether a durable key has run. */
   get hasDurableKeys(): boolean {
     return this.#hasDurableKeys;
+  }
+
+  /** The names of the actors that have replaced the databases of singletons. */
+  get leaseStores(): string[] {
+    return [...this.#leaseStores];
   }
 
   /** Records that `cell` is about to run. Returns `undefined` unless it is a user's worker. */
@@ -92,6 +98,7 @@ export class Targets {
 
   #describe(cell: ActorCell, loop: ThreadLoop): KnownActor {
     const group = this.#groupOf(cell);
+    if (this.#isLeaseStore(cell)) this.#leaseStores.add(cell.name!);
     return {
       cell,
       loop,
@@ -102,8 +109,18 @@ export class Targets {
     };
   }
 
-  #supervisorOf({ parent }: ActorCell): ActorCell | undefined {
-    const cell = parent && this.#resources.loop(nodeOf(parent))?.actors?.cell(parent);
+  /** A simulated singleton, which is a worker, starts `<name>/store` in a thread of its own. */
+  #isLeaseStore(cell: ActorCell): boolean {
+    const parent = this.#parentOf(cell);
+    return cell.ownsThread && parent?.kind === "worker" && cell.name === `${parent.name}/store`;
+  }
+
+  #parentOf({ parent }: ActorCell): ActorCell | undefined {
+    return parent && this.#resources.loop(nodeOf(parent))?.actors?.cell(parent);
+  }
+
+  #supervisorOf(child: ActorCell): ActorCell | undefined {
+    const cell = this.#parentOf(child);
     // A router has the kind of a supervisor too, but does not restart its internal helpers.
     return cell !== undefined && SUPERVISOR_READERS.has(cell) ? cell : undefined;
   }
@@ -153,6 +170,13 @@ export class Targets {
       !memberNames.has(alias ?? name)
     );
     return [...others, ...groups.values()];
+  }
+
+  /** Returns the names of the actors that have run as members of `group`. */
+  listMembers(group: string): string[] {
+    return [...this.#workers.values()].flatMap(({ isMember, name, cell }) =>
+      isMember && name === group ? cell.name ?? [] : []
+    );
   }
 
   /** Returns the running actors of the actor or group `name`, most recently active last. */
