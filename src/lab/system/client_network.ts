@@ -78,6 +78,11 @@ export class ClientNetwork implements Disposable {
     this.#intercept(faults.outside);
   }
 
+  /** Whether a client has called an actor on a worker thread. */
+  get hasLinks(): boolean {
+    return this.#links.size > 0;
+  }
+
   /** Runs `work` as `client`. Every call that it makes through a ref crosses that client's links. */
   runAs<T>(client: string, work: () => T): T {
     return this.#current.run(client, work);

@@ -116,6 +116,25 @@ test("a fault on a client that does not exist makes the run inconclusive", async
   assert.equal(verdictsOf(result)["faults-fired"], "inconclusive");
 });
 
+test("the fuzzer spares the links of clients that call only the main thread", async () => {
+  const scenario = await parse("until: 300ms", "./front.ts");
+  for (let seed = 1; seed <= 4; seed++) {
+    const schedule = fuzzSchedule(seed, { scenario, faults: ["pause", "loss", "partition"] });
+    const { fired } = await runSchedule(schedule, { seed, mode: "sim" });
+    assert.deepEqual([...new Set(fired.map(({ verb }) => verb))], ["pause"]);
+  }
+});
+
+test("neverCrash accepts a group of keys, unless its name is misspelled", async () => {
+  const spare = (name: string) =>
+    runSystem("./carts.ts", `until: 300ms\nparams: { spared: "${name}" }`);
+  const { verdict, schedule: scenario } = await spare("cart/*");
+  assert.equal(verdict, "pass");
+  const fuzzed = fuzzSchedule(1, { scenario, faults: ["crash"] });
+  assert.deepEqual((await runSchedule(fuzzed, { seed: 1, mode: "sim" })).fired, []);
+  assert.equal(verdictsOf(await spare("carts/*"))["never-crash"], "inconclusive");
+});
+
 test("a misspelled name in neverCrash makes a run inconclusive, and stops the fuzzer", async () => {
   const { schedule, ...result } = await run("params: { neverCrash: [backupp] }");
   const expected = /unknown actor "backupp" - did you mean "backup"/;
