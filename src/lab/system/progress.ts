@@ -7,6 +7,9 @@ import { printable } from "../../actors/util/text.ts";
 import type { CheckResult } from "../core/results/run_result.ts";
 import { PROGRESS } from "../core/checks/built_in_checks.ts";
 
+/** The fraction of the time limit that a client needs for a pause and one more operation. */
+const MIN_TIME_LEFT = 0.1;
+
 /** The facts about a run on which the check depends. Times are milliseconds since its start. */
 export interface ProgressFacts {
   now(): number;
@@ -42,6 +45,8 @@ interface Client {
   succeededAt: number;
   /** When the latest operation ended, or `Infinity` while one is pending. */
   idleSince: number;
+  /** The latest operation that ended without an answer. */
+  unanswered?: { readonly begin: number; readonly end: number };
 }
 
 /** Follows the answers of each client, and keeps a client running until it has what it needs. */
@@ -73,6 +78,7 @@ export class ProgressMonitor {
     const { now } = this.#facts;
     return {
       observe(operation) {
+        const begin = now();
         client.isWaiting = true;
         client.idleSince = Infinity;
         return operation.then(() => {
@@ -83,6 +89,8 @@ export class ProgressMonitor {
           if (error instanceof Refusal) {
             const refusal = toError(error).message;
             Object.assign(client, { isWaiting: false, answer: { at: now(), refusal } });
+          } else {
+            client.unanswered = { begin, end: now() };
           }
           throw error;
         });
@@ -179,8 +187,7 @@ export class ProgressMonitor {
     goal: ProgressGoal,
   ): Pick<CheckResult, "verdict" | "message"> | undefined {
     if (stuck.length === 0) return undefined;
-    const { awaitsTimeout, calmSince } = this.#facts;
-    const client = stuck.find(({ name }) => goal.needsSuccess || !awaitsTimeout(name, calmSince()));
+    const client = stuck.find((one) => goal.needsSuccess || !this.#wasHeldUp(one, goal));
     if (client === undefined) {
       const message = `${stuck[0]!.name} still waits for a call from the time of the faults. ` +
         'Shorten its timeout, or raise "quiet".';
@@ -192,6 +199,14 @@ export class ProgressMonitor {
       ? ". If the protocol need not survive these crashes, set options.mayCrash."
       : "";
     return { verdict: "fail", message: message + advice };
+  }
+
+  /** Returns whether a call from the time of the faults has used up the client's time limit. */
+  #wasHeldUp({ name, unanswered }: Client, { limit }: ProgressGoal): boolean {
+    const calm = this.#facts.calmSince();
+    if (this.#facts.awaitsTimeout(name, calm)) return true;
+    return unanswered !== undefined && unanswered.begin < calm &&
+      unanswered.end > this.#deadline - MIN_TIME_LEFT * limit;
   }
 }
 

@@ -29,6 +29,16 @@ test("progress passes if the answers return only after until", async () => {
   assert.ok(result.ms < 450, `the clients stop at their first answer, not at ${result.ms} ms`);
 });
 
+test("a lost call that times out just before the limit does not fail progress", async () => {
+  const fault = "{ at: 285ms, do: partition, groups: [[primary], [clients]] }";
+  const text = `until: 300ms\nquiet: 400ms\nparams: { timeout: 400 }\nfaults: [${fault}]`;
+  const schedule = await parse(text, "./fragile.ts");
+  for (let seed = 1; seed <= 8; seed++) {
+    const result = await runSchedule(schedule, { seed, mode: "sim" });
+    assert.notEqual(progressOf(result)!.verdict, "fail", `seed ${seed}`);
+  }
+});
+
 test("expect.allow excuses progress, and a client that has finished needs no answer", async () => {
   assert.equal((await run(`${HANGS}expect: { allow: [progress] }`)).verdict, "pass");
   assert.equal((await run(`params: { flaw: hangs, each: 8 }\nfaults: [${CUT}]`)).verdict, "pass");
