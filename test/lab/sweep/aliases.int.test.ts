@@ -5,6 +5,7 @@ import { extname, join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { promisify } from "node:util";
+import "js-tokens";
 import { ON_DENO } from "../../docs/troupe.ts";
 import { type TempDir, tempDir } from "../../support/temp_dir.ts";
 
@@ -29,7 +30,11 @@ async function listImported(dir: TempDir, flags: readonly string[]): Promise<str
 
 async function createProject(files: Record<string, object | string>): Promise<TempDir> {
   const dir = await tempDir();
-  for (const [name, content] of Object.entries(files)) {
+  // Deno resolves the package that troupe's source imports with the settings of this project.
+  const settings = Object(files["deno.json"]);
+  const imports = { ...settings.imports, "js-tokens": import.meta.resolve("js-tokens") };
+  const all = ON_DENO ? { ...files, "deno.json": { ...settings, imports } } : files;
+  for (const [name, content] of Object.entries(all)) {
     await dir.write(name, typeof content === "string" ? content : JSON.stringify(content));
   }
   return dir;
