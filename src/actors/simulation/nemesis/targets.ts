@@ -2,6 +2,7 @@
 // running actors.
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
+import { LEASE_STORES } from "../../cell/lease_stores.ts";
 import { type ActorId, kernelId, nodeOf } from "../../ids.ts";
 import { POOL_WORKER_NAMES } from "../../meter.ts";
 import { keyedRandom } from "../../mod.ts";
@@ -44,7 +45,6 @@ export class Targets {
   /** The workers, least recently active first. */
   readonly #workers = new Map<ActorId, KnownActor>();
   readonly #threadOwners = new Map<ThreadLoop, KnownActor>();
-  readonly #leaseStores = new Set<string>();
   #hasDurableKeys = false;
   #usesMainThread = false;
 
@@ -68,7 +68,9 @@ export class Targets {
 
   /** The names of the actors that have replaced the databases of singletons. */
   get leaseStores(): string[] {
-    return [...this.#leaseStores];
+    return [...this.#workers.values()].flatMap(({ cell, name }) =>
+      LEASE_STORES.has(cell) ? name : []
+    );
   }
 
   /** Records that `cell` is about to run. Returns `undefined` unless it is a user's worker. */
@@ -98,7 +100,6 @@ export class Targets {
 
   #describe(cell: ActorCell, loop: ThreadLoop): KnownActor {
     const group = this.#groupOf(cell);
-    if (this.#isLeaseStore(cell)) this.#leaseStores.add(cell.name!);
     return {
       cell,
       loop,
@@ -109,18 +110,8 @@ export class Targets {
     };
   }
 
-  /** A simulated singleton, which is a worker, starts `<name>/store` in a thread of its own. */
-  #isLeaseStore(cell: ActorCell): boolean {
-    const parent = this.#parentOf(cell);
-    return cell.ownsThread && parent?.kind === "worker" && cell.name === `${parent.name}/store`;
-  }
-
-  #parentOf({ parent }: ActorCell): ActorCell | undefined {
-    return parent && this.#resources.loop(nodeOf(parent))?.actors?.cell(parent);
-  }
-
-  #supervisorOf(child: ActorCell): ActorCell | undefined {
-    const cell = this.#parentOf(child);
+  #supervisorOf({ parent }: ActorCell): ActorCell | undefined {
+    const cell = parent && this.#resources.loop(nodeOf(parent))?.actors?.cell(parent);
     // A router has the kind of a supervisor too, but does not restart its internal helpers.
     return cell !== undefined && SUPERVISOR_READERS.has(cell) ? cell : undefined;
   }

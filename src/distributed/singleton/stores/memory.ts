@@ -1,6 +1,8 @@
 // A lease store in an actor's memory, which replaces the user's store in a simulation.
 
+import { LEASE_STORES } from "../../../actors/cell/lease_stores.ts";
 import { actor, type ActorContext, type ActorDefinition } from "../../../actors/mod.ts";
+import { internalsOf } from "../../../actors/node/context_impl.ts";
 import type { LeaseStore } from "./lease_store.ts";
 
 /** The methods of {@linkcode memoryLeases}. The `ask` of its ref is a {@linkcode LeaseStore}. */
@@ -23,7 +25,9 @@ const FREE: LeaseRecord = { epoch: 0, expires: -Infinity };
  * leases may still hold. Otherwise, a new lease is granted at once.
  */
 export const memoryLeases: ActorDefinition<{ hasLostData: boolean }, MemoryLeasesProtocol> = actor(
-  ({ clock }: ActorContext, { hasLostData }: { hasLostData: boolean }): MemoryLeasesProtocol => {
+  (ctx: ActorContext, { hasLostData }: { hasLostData: boolean }): MemoryLeasesProtocol => {
+    const { clock } = ctx;
+    LEASE_STORES.set(internalsOf(ctx).cell, true);
     const records = new Map<string, LeaseRecord>();
     return {
       claim(name, holder, ttl) {
