@@ -4,11 +4,13 @@
 import { Refusal, toError } from "../../actors/mod.ts";
 import type { ClientPace } from "../../actors/testing/history.ts";
 import { printable } from "../../actors/util/text.ts";
-import type { CheckResult } from "../core/results/run_result.ts";
+import type { CheckResult, TraceLine } from "../core/results/run_result.ts";
 import { PROGRESS } from "../core/checks/built_in_checks.ts";
 
 /** The fraction of the time limit that a client needs for a pause and one more operation. */
 const MIN_TIME_LEFT = 0.1;
+/** The longest failover of a singleton, as a multiple of its `ttl`. */
+const FAILOVER_PER_TTL = 1.2;
 
 /** The facts about a run on which the check depends. Times are milliseconds since its start. */
 export interface ProgressFacts {
@@ -228,4 +230,13 @@ function describeAnswer({ answer }: Client): string {
   if (answer === undefined) return "it never got an answer";
   const what = answer.refusal === undefined ? "a success" : `the refusal "${answer.refusal}"`;
   return `its last answer was ${what} at ${Math.round(answer.at)} ms`;
+}
+
+/** Returns for how many milliseconds the lease of a crashed singleton can delay its successor. */
+export function findLeaseDelay(journal: readonly TraceLine[]): number {
+  return FAILOVER_PER_TTL * journal.reduce(
+    (longest, { kind, data }) =>
+      kind === "singleton.elected" ? Math.max(longest, Number(data?.["ttl"] ?? 0)) : longest,
+    0,
+  );
 }

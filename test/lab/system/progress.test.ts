@@ -159,3 +159,9 @@ test("progress mentions mayCrash if it fails after a random crash", async () => 
   const result = await run(`params: { flaw: hangs }\nfaults: [${CUT}, ${crash}]`);
   assert.match(progressOf(result)!.message, /set options\.mayCrash\.$/);
 });
+
+test("progress waits for the lease of a crashed singleton, which outlasts quiet", async () => {
+  const crash = "{ at: 900ms, do: crash, who: [cron/a, cron/b] }";
+  const result = await runSystem("./leased.ts", `until: 2s\nfaults: [${crash}]`);
+  assert.equal(result.verdict, "pass");
+});
