@@ -154,7 +154,8 @@ async function openPiscina(size: number): Promise<Contestant> {
   return {
     small: (n) => pool.run(n, { name: "small" }),
     large: (bytes) =>
-      pool.run(bytes, { name: "large", transferList: [bytes] }) as Promise<ArrayBuffer>,
+      // With the types of Node 26, piscina declares the wrong type for `transferList`.
+      pool.run(bytes, { name: "large", transferList: [bytes] as never }) as Promise<ArrayBuffer>,
     objects: (count) => pool.run(count, { name: "objects" }),
     [Symbol.asyncDispose]: () => pool.destroy(),
   };

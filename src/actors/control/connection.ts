@@ -127,7 +127,7 @@ export class Connection {
     this.#service = service;
     this.#maxLength = longest;
     const lines = new LineSplitter(longest);
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Uint8Array) => {
       try {
         for (const line of lines.push(chunk)) this.#handleLine(line);
       } catch (error) {

@@ -27,7 +27,10 @@ const step = fc.oneof(
   fc.record({ do: fc.constant("release" as const), owner }),
   fc.record({ do: fc.constant("releaseNode" as const), node: fc.constantFrom("t1", "t2") }),
   /** A successor learns the memberships from the nodes, in any order. */
-  fc.record({ do: fc.constant("restart" as const), order: fc.infiniteStream(fc.nat()) }),
+  fc.record({
+    do: fc.constant("restart" as const),
+    order: fc.iterator(fc.nat(), { minLength: Infinity }),
+  }),
 );
 
 describe("GroupTable", () => {

@@ -1,6 +1,6 @@
 // Random programs for a durable key, and a model made of plain `Map`s.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const id = fc.constantFrom<string | number>(
   ...[-Number.MAX_SAFE_INTEGER, -1, 0, 2, 10, Number.MAX_SAFE_INTEGER],

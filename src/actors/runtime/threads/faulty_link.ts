@@ -1,6 +1,6 @@
 // Decides which messages between two real threads are delayed, dropped, duplicated or reordered.
 
-import type { TransferListItem } from "node:worker_threads";
+import type { Transferable } from "node:worker_threads";
 import { type Clock, kernelId, nodeOf, type Random } from "../../mod.ts";
 import type { Envelope } from "../../codec/envelope.ts";
 import { CLEAR, type LinkRule } from "../core/faults/fault_rules.ts";
@@ -32,7 +32,7 @@ export interface LinkFaultSettings {
 
 interface FaultyLinkEvents {
   /** Posts a batch to the port immediately. */
-  post(batch: PackedBatch, transfer: readonly TransferListItem[]): void;
+  post(batch: PackedBatch, transfer: readonly Transferable[]): void;
   undeliverable(envelope: Envelope, cause: Error): void;
   dropped(envelope: Envelope, why: DropReason): void;
 }
@@ -40,7 +40,7 @@ interface FaultyLinkEvents {
 /** A clone with its transferred buffers, so that later changes by the sender do not affect it. */
 interface ClonedMessage {
   readonly packed: PackedBatch;
-  readonly transfer: TransferListItem[];
+  readonly transfer: Transferable[];
   readonly envelope: Envelope;
 }
 
@@ -75,7 +75,7 @@ export class FaultyLink {
       this.#held.length === 0;
   }
 
-  send(batch: PackedBatch, transfer: readonly TransferListItem[]): void {
+  send(batch: PackedBatch, transfer: readonly Transferable[]): void {
     const rule = this.#faults?.rule ?? CLEAR;
     this.releaseHeld(rule);
     // Messages that are sent together arrive together.
@@ -114,10 +114,12 @@ export class FaultyLink {
   }
 
   /** Takes over the transferred buffers. On failure, reports it and returns `undefined`. */
-  #cloneMessage(envelope: Envelope, own: TransferListItem[]): ClonedMessage | undefined {
+  #cloneMessage(envelope: Envelope, own: Transferable[]): ClonedMessage | undefined {
     const alone = packedAlone(envelope);
     try {
-      const [packed, moved] = structuredClone([alone, own], { transfer: own as ArrayBuffer[] });
+      const [packed, moved] = structuredClone([alone, own] as const, {
+        transfer: own as ArrayBuffer[],
+      });
       return { packed, transfer: moved, envelope };
     } catch (error) {
       this.#events.undeliverable(envelope, error as Error);

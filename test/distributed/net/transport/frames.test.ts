@@ -31,20 +31,24 @@ test("frames round-trip regardless of how the stream is split", () => {
   const part = fc.uint8Array({ maxLength: 40 });
   const sent = fc.array(fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 40 }), part));
   fc.assert(
-    fc.property(sent, fc.infiniteStream(fc.integer({ min: 1, max: 30 })), (frames, cuts) => {
-      const came: [Uint8Array, Uint8Array][] = [];
-      const reader = new FrameReader((head, length) => {
-        const body = new Uint8Array(length);
-        return { body, done: () => came.push([head, body]) };
-      });
-      const all = bytes(frames.flatMap(([head, body]) => frame(head, body)));
-      for (let at = 0; at < all.length;) {
-        const { value: piece } = cuts.next();
-        reader.push(all.subarray(at, at += piece));
-      }
-      assert.deepEqual(came, frames);
-      assert.equal(reader.between, true);
-    }),
+    fc.property(
+      sent,
+      fc.iterator(fc.integer({ min: 1, max: 30 }), { minLength: Infinity }),
+      (frames, cuts) => {
+        const came: [Uint8Array, Uint8Array][] = [];
+        const reader = new FrameReader((head, length) => {
+          const body = new Uint8Array(length);
+          return { body, done: () => came.push([head, body]) };
+        });
+        const all = bytes(frames.flatMap(([head, body]) => frame(head, body)));
+        for (let at = 0; at < all.length;) {
+          const { value: piece } = cuts.next();
+          reader.push(all.subarray(at, at += piece));
+        }
+        assert.deepEqual(came, frames);
+        assert.equal(reader.between, true);
+      },
+    ),
   );
 });
 
