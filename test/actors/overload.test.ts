@@ -150,7 +150,7 @@ describe("a queue that is always busy", () => {
 
   for (const [name, open] of Object.entries(TARGETS)) {
     it(`fails no more calls soon after a stall of its ${name}`, async (t) => {
-      const property = fc.asyncProperty(LOADS, async ({ limit, latencyPercent, stallMs }) => {
+      const property = fc.property(LOADS, async ({ limit, latencyPercent, stallMs }) => {
         const { world, work } = await open(t);
         const ms = 10 * latencyPercent / limit;
         const sentAt = [];

@@ -6,12 +6,12 @@ import fc from "./fast_check.ts";
 const { formatNotice, parseLine } = await import(new URL("scripts/test/notices.mjs", ROOT).href);
 const { Transcript } = await import(new URL("scripts/test/transcript.mjs", ROOT).href);
 
-test("parseLine() extracts a failure's title and message, also after an unfinished line", () => {
+test("parseLine() extracts a failure's title and message, also after an unfinished line", async () => {
   const text = fc.oneof(
     fc.string({ unit: "binary-ascii" }),
     fc.constant(formatNotice({ kind: "omitted" })),
   );
-  fc.assert(fc.property(fc.string(), text, text, (unfinished, title, error) => {
+  await fc.assert(fc.property(fc.string(), text, text, (unfinished, title, error) => {
     const notice = { kind: "failed", index: 1, title, error };
     const line = unfinished + formatNotice(notice);
     assert.deepEqual(parseLine(line), { text: unfinished && `${unfinished}\n`, notice });

@@ -59,8 +59,8 @@ const value = fc.array(
   return whole;
 });
 
-test("encode() and decode() copy values exactly as structuredClone does", () => {
-  fc.assert(
+test("encode() and decode() copy values exactly as structuredClone does", async () => {
+  await fc.assert(
     fc.property(value, (sent) => {
       assert.deepEqual(seen(carried(sent)), seen(structuredClone(sent)));
       // An error beside it has everything looked through at the other end, too.

@@ -15,7 +15,7 @@ test("a task is claimed either by the thread or by the pool", () => {
   assert.deepEqual([pool.withdraw(second), thread.start(2 ** 40)], [true, false]);
 });
 
-test("a saved result is read back exactly as it would arrive in a message", () => {
+test("a saved result is read back exactly as it would arrive in a message", async () => {
   const { pool, thread } = pair();
   let ask = 0;
   const save = (value: unknown): boolean => {
@@ -31,5 +31,5 @@ test("a saved result is read back exactly as it would arrive in a message", () =
   const others = [-0, NaN, [undefined], Array(2), [shared, shared], "x".repeat(600), new Map()];
   for (const value of others) assert.ok(!save(value));
   const anything = fc.anything({ withDate: true, withSparseArray: true, withBigInt: true });
-  fc.assert(fc.property(anything, (value) => void save(structuredClone(value))));
+  await fc.assert(fc.property(anything, (value) => void save(structuredClone(value))));
 });

@@ -47,7 +47,7 @@ async function listStarts({ size, callersPerThread, ms, spread, seed }): Promise
 }
 
 test("a pool starts tasks of one priority in nearly their order", async () => {
-  const property = fc.asyncProperty(LOADS, async (load) => {
+  const property = fc.property(LOADS, async (load) => {
     const starts = await listStarts(load);
     for (const [position, task] of starts.entries()) {
       const count = starts.slice(0, position).filter((other) => other > task).length;

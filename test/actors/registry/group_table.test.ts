@@ -34,8 +34,8 @@ const step = fc.oneof(
 );
 
 describe("GroupTable", () => {
-  it("matches a naive model, including across registry restarts", () => {
-    fc.assert(
+  it("matches a naive model, including across registry restarts", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         let table = new GroupTable();
         let model: JoinRecord[] = [];

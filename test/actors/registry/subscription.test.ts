@@ -101,9 +101,9 @@ class World {
 }
 
 describe("a watch", () => {
-  it("converges to the registry's state despite lost, duplicated and late notifications", () => {
+  it("converges to the registry's state despite lost, duplicated and late notifications", async () => {
     let gaps = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
         const world = new World();
         steps.forEach((now, mark) => {

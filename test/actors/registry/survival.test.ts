@@ -39,8 +39,8 @@ const step = fc.oneof(
 );
 
 describe("a restarted registry", () => {
-  it("recovers all live claims and ranks, regardless of the order of reclaims and notices", () => {
-    fc.assert(
+  it("recovers all live claims and ranks, regardless of the order of reclaims and notices", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         let names = new NameTable();
         let groups = new GroupTable();

@@ -85,8 +85,8 @@ const sorted = (records: Iterable<NameRecord>): NameRecord[] =>
   [...records].sort((a, b) => a.name < b.name ? -1 : 1);
 
 describe("NameTable", () => {
-  it("matches a naive model, and reports every change", () => {
-    fc.assert(
+  it("matches a naive model, and reports every change", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const table = new NameTable();
         const model = new Model();

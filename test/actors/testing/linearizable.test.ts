@@ -92,7 +92,7 @@ const MODELS = {
 
 describe("assertLinearizable()", () => {
   for (const [name, { model, calls }] of Object.entries(MODELS)) {
-    it(`agrees with a brute-force search for histories of a ${name}`, () => {
+    it(`agrees with a brute-force search for histories of a ${name}`, async () => {
       const histories = fc.array(
         fc.record({
           call: calls,
@@ -102,7 +102,7 @@ describe("assertLinearizable()", () => {
         { maxLength: 5 },
       );
       const seen = { yes: 0, no: 0 };
-      fc.assert(
+      await fc.assert(
         fc.property(histories, (drawn) => {
           const operations = drawn.map(({ call, begin, length }) =>
             op("x", call.name, [...call.args], begin, begin + length, call.answer)
@@ -239,8 +239,8 @@ function messageOf(act: () => void): string {
 }
 
 /** Five clients use a correct register. Every twentieth reply is lost, half of them with the call. */
-function createLossyHistory(count: number): Operation[] {
-  const draws = fc.sample(fc.nat(999), { seed: 1, numRuns: 3 * count });
+async function createLossyHistory(count: number): Promise<Operation[]> {
+  const draws = await fc.sample(fc.nat(999), { seed: 1, numRuns: 3 * count });
   let value = 0;
   return Array.from({ length: count }, (_, i) => {
     const [kind = 0, before = 0, after = 0] = draws.slice(3 * i, 3 * i + 3);
@@ -252,8 +252,8 @@ function createLossyHistory(count: number): Operation[] {
   });
 }
 
-costly.test("assertLinearizable() decides a long history with lost replies by default", () => {
-  assert.equal(isLinearizable(createLossyHistory(10_000), register(0)), true);
+costly.test("assertLinearizable() decides a long history with lost replies by default", async () => {
+  assert.equal(isLinearizable(await createLossyHistory(10_000), register(0)), true);
 });
 
 costly.test("assertLinearizable() rejects a model that mutates its state", () => {

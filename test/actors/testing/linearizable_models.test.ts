@@ -115,9 +115,9 @@ const histories = fc.tuple(
 });
 
 for (const [name, [createModel, refusal]] of Object.entries(MODELS)) {
-  test(`assertLinearizable() agrees with a brute-force search for a model with ${name}`, () => {
+  test(`assertLinearizable() agrees with a brute-force search for a model with ${name}`, async () => {
     const verdicts = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(histories, (operations) => {
         const expected = explains(operations, REFERENCE) ? "linearizable" : "not_linearizable";
         verdicts.add(expected);

@@ -4,10 +4,10 @@ import fc from "../../support/fast_check.ts";
 import { LargeMap } from "../../../src/actors/util/large_collections.ts";
 import { costly } from "../../support/costly.ts";
 
-test("LargeMap behaves like a Map under random insertions and deletions", () => {
+test("LargeMap behaves like a Map under random insertions and deletions", async () => {
   const key = fc.nat(6_000).map((n) => `music/${n % 7}/${n}.mp3`);
   const steps = fc.array(fc.tuple(key, fc.boolean()), { minLength: 50, maxLength: 500 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.constantFrom(0, 4_000, 5_000), (steps, count) => {
       const [plain, large] = [new Map(), new LargeMap()];
       const set = (name: string, value: unknown): void => {

@@ -3,14 +3,14 @@ import { test } from "node:test";
 import fc from "../../support/fast_check.ts";
 import { SortedNames } from "../../../src/actors/util/large_collections.ts";
 
-test("SortedNames stays sorted under runs of insertions and deletions", () => {
+test("SortedNames stays sorted under runs of insertions and deletions", async () => {
   const run = fc.record({
     start: fc.nat(3_000),
     length: fc.nat(700),
     step: fc.constantFrom(1, 2, -1),
     adds: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(run, { minLength: 10, maxLength: 20 }), (runs) => {
       const plain = new Set<string>();
       const sorted = new SortedNames<{ name: string }>();

@@ -23,9 +23,9 @@ test("decodeRecord() returns the record that encodeRecord() wrote", () => {
   assert.deepEqual(decodeRecord(encodeRecord(first, "p1"), "p1"), { kind: "ok", record: first });
 });
 
-test("arbitrary records survive encoding and decoding", () => {
+test("arbitrary records survive encoding and decoding", async () => {
   const names = fc.uniqueArray(fc.string({ minLength: 1, unit: "grapheme" }), { minLength: 1 });
-  fc.assert(fc.property(names, fc.nat(), fc.nat(), (voters, epoch, incarnation) => {
+  await fc.assert(fc.property(names, fc.nat(), fc.nat(), (voters, epoch, incarnation) => {
     const any = {
       epoch,
       votedFor: voters[0],

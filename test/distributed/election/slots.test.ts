@@ -27,9 +27,9 @@ function recordIn(file: Uint8Array): Uint8Array | undefined {
   return read.kind === "ok" ? read.record : undefined;
 }
 
-test("readSlots() returns the last record after any sequence of writes", () => {
+test("readSlots() returns the last record after any sequence of writes", async () => {
   const record = fc.uint8Array({ maxLength: 3_000 });
-  fc.assert(fc.property(fc.array(record, { minLength: 1, maxLength: 6 }), (records) => {
+  await fc.assert(fc.property(fc.array(record, { minLength: 1, maxLength: 6 }), (records) => {
     assert.deepEqual(recordIn(fileOf(...records)), records.at(-1));
   }));
   const largest = new Uint8Array(MAX_SLOT_RECORD_BYTES).fill(7);

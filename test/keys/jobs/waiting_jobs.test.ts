@@ -19,8 +19,8 @@ const step = fc.tuple(kinds, fc.nat(20));
 /** A page has room for three such records. */
 const LARGE_RECORD = "x".repeat(80_000);
 
-test("jobs begin as in a model that sorts all of them", () => {
-  fc.assert(
+test("jobs begin as in a model that sorts all of them", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 5 }),
       fc.constantFrom("{}", LARGE_RECORD),

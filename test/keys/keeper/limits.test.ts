@@ -26,7 +26,7 @@ test("Limits admits every attempt within half of maxActive, and loses no slot", 
       assert.equal(running.join(""), "00123");
     });
   const attempts = fc.array(attempt, { size: "medium" });
-  return fc.assert(fc.asyncProperty(attempts, check), { numRuns: 20 });
+  return fc.assert(fc.property(attempts, check), { numRuns: 20 });
 });
 
 test("Pacer runs quick tasks together and slow tasks alone, in order", () =>

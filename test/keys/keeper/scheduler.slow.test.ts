@@ -137,7 +137,7 @@ test("work runs when it is due, and again at each announced time until it succee
       assert.deepEqual([scheduler.isIdle, scheduler.waiting, scheduler.begun], [true, [], []]);
     });
   const plans = fc.array(fc.tuple(fc.integer({ min: 1, max: 30 }), fc.nat(4)), { size: "medium" });
-  return fc.assert(fc.asyncProperty(plans, check), { numRuns: 15 });
+  return fc.assert(fc.property(plans, check), { numRuns: 15 });
 });
 
 test("a scheduler needs few timers for a simulated hour, and none for removed work", (t) =>

@@ -88,7 +88,7 @@ async function checkRecovery(service, situation) {
 }
 
 test("actors, pools and keys serve their normal load 20 seconds after an overload", async () => {
-  const property = fc.asyncProperty(SITUATIONS, async (situation) => {
+  const property = fc.property(SITUATIONS, async (situation) => {
     for (const service of Object.keys(SERVICES)) await checkRecovery(service, situation);
   });
   await fc.assert(property, {

@@ -51,5 +51,5 @@ test("Batcher runs each item once, and fails only those that keep failing", () =
       const problems = [expected.includes(LOCKED) && LOCKED, wasDown && DOWN];
       assert.deepEqual(warnings, new Set(problems.filter(Boolean)));
     });
-  return fc.assert(fc.asyncProperty(items, fc.constantFrom(3, Infinity), check), { numRuns: 20 });
+  return fc.assert(fc.property(items, fc.constantFrom(3, Infinity), check), { numRuns: 20 });
 });

@@ -117,7 +117,7 @@ export function describeStorageContract(title: string, options: ContractOptions)
     check("runs random transactions like a plain Map", async ({ key, restart }) => {
       const run = (at: number, program: unknown) =>
         key(`${at}`).run(serialize(program)).then(deserialize, ({ code }) => code);
-      const runs = [1, 2, 3].map((seed) => samplePrograms(seed, 120));
+      const runs = await Promise.all([1, 2, 3].map((seed) => samplePrograms(seed, 120)));
       const actual = await Promise.all(
         runs.map((programs, at) =>
           Promise.all(

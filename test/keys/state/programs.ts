@@ -43,7 +43,7 @@ export type Program = any[][];
 
 export const READ_ALL: Program = [["read"], ["list", "x", {}], ["list", "y\\", {}]];
 
-export const samplePrograms = (seed: number, numRuns: number): Program[] =>
+export const samplePrograms = (seed: number, numRuns: number): Promise<Program[]> =>
   fc.sample(program, { seed, numRuns, unbiased: true });
 
 function isBelow(a: string | number, b: string | number) {

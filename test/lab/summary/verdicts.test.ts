@@ -44,9 +44,9 @@ const setting = fc.record({
 );
 const SEARCH = { numRuns: budget(200, 5_000) };
 
-test("compare() never contradicts its means, and a matrix of the two sets has the same verdict", () => {
+test("compare() never contradicts its means, and a matrix of the two sets has the same verdict", async () => {
   let significant = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(setting, setting, (ofA, ofB) => {
       const { a, b, difference, ci, same, says } = compare(ofA, ofB, { metric: "x" });
       assert.equal(difference, b.mean - a.mean);
@@ -66,10 +66,10 @@ test("compare() never contradicts its means, and a matrix of the two sets has th
   assert.ok(significant >= 20, `${significant} significant differences`);
 });
 
-test("the letters of a matrix never contradict the order of its values", () => {
+test("the letters of a matrix never contradict the order of its values", async () => {
   const suffixes = fc.constantFrom("mean", "sum", "n", "min", "p50", "p90", "max");
   let significant = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(suffixes, fc.array(setting, { minLength: 2, maxLength: 5 }), (suffix, settings) => {
       const cells = columnOf(suffix, settings);
       for (const low of cells) {
@@ -85,10 +85,10 @@ test("the letters of a matrix never contradict the order of its values", () => {
   assert.ok(significant >= 20, `${significant} significant differences`);
 });
 
-test("letters show every significant difference, in the order of the rows", () => {
+test("letters show every significant difference, in the order of the rows", async () => {
   const rows = [0, 1, 2, 3, 4, 5];
   const pairs = rows.flatMap((low) => rows.slice(low + 1).map((high) => ({ low, high })));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.subarray(pairs), (differences) => {
       const areAlike = createLikeness(rows, differences);
       const letters = assignLetters(rows, areAlike);

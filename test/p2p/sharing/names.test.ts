@@ -103,9 +103,9 @@ describe("checkSafeName()", () => {
     it(`accepts ${escapeName(name)}`, () => assert.equal(checkSafeName(name), name));
   }
 
-  it("accepts no generated name that escapes the folder", () => {
+  it("accepts no generated name that escapes the folder", async () => {
     const piece = fc.constantFrom("..", ".", "/", "\\", "a", " ", "C:", "\0", "NUL", "~", "é");
-    fc.assert(fc.property(fc.array(piece, { maxLength: 8 }), (pieces) => {
+    await fc.assert(fc.property(fc.array(piece, { maxLength: 8 }), (pieces) => {
       const name = pieces.join("");
       if (whyUnsafe(name) !== undefined) return;
       const url = new URL(name.split("/").map(encodeURIComponent).join("/"), "file:///root/in/");
@@ -144,9 +144,9 @@ describe("numberedName()", () => {
     assert.equal(numberedName("a.tar.gz", 2), "a.tar (2).gz");
   });
 
-  it("returns distinct safe names for every safe name", () => {
+  it("returns distinct safe names for every safe name", async () => {
     const part = fc.stringMatching(/^[aé.𐀀 ]{1,70}$/u).map((text) => text.repeat(4));
-    fc.assert(fc.property(part, fc.integer({ min: 2, max: 1_000 }), (name, n) => {
+    await fc.assert(fc.property(part, fc.integer({ min: 2, max: 1_000 }), (name, n) => {
       fc.pre(whyUnsafe(name) === undefined);
       const numbered = numberedName(name, n);
       assert.equal(whyUnsafe(numbered), undefined, `${name} -> ${numbered}`);

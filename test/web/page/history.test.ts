@@ -114,7 +114,7 @@ test("History shows a fault without a duration as ongoing only if it lasts until
   assert.deepEqual(history.faults.at(2).map(({ verb }) => verb), ["pause", "disk"]);
 });
 
-test("Pace converts between run time and playback time consistently in both directions", () => {
+test("Pace converts between run time and playback time consistently in both directions", async () => {
   const pace = fc.tuple(
     fc.array(fc.integer({ min: 1, max: 50 }), { maxLength: 8 }),
     fc.double({ min: 0.1, max: 10, noNaN: true }),
@@ -124,7 +124,7 @@ test("Pace converts between run time and playback time consistently in both dire
     const slowed = gaps.map((gap) => ({ from: t += gap, to: t += gap / 2 }));
     return new Pace(slowed, speed, slow);
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       pace,
       fc.integer({ min: -20, max: 300 }),

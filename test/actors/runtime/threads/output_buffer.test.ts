@@ -26,14 +26,14 @@ function append(runs, stream, text) {
   else if (text !== "") runs.push({ stream, text });
 }
 
-test("the writes to both streams arrive once and in order, however far the reader lags", () => {
+test("the writes to both streams arrive once and in order, however far the reader lags", async () => {
   const write = fc.record({
     stream: fc.constantFrom(0, 1),
     characters: fc.constantFrom(0, 1, 7, 20_000, 2 ** 15, 2 ** 15 + 1),
     isText: fc.boolean(),
     deliveries: fc.nat(2),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(write, { maxLength: 12 }), (writes) => {
       const { writer, printed, deliver } = connect();
       const expected = [];

@@ -80,8 +80,8 @@ const plain: fc.Arbitrary<Envelope> = fc.oneof(
 );
 
 describe("a packed batch", () => {
-  it("survives a JSON round trip if it holds only plain values", () => {
-    fc.assert(fc.property(fc.array(plain, { minLength: 1 }), (batch) => {
+  it("survives a JSON round trip if it holds only plain values", async () => {
+    await fc.assert(fc.property(fc.array(plain, { minLength: 1 }), (batch) => {
       const packer = new Packer();
       for (const each of batch) packer.add(each);
       const packed = packer.take();
@@ -98,8 +98,8 @@ describe("a packed batch", () => {
     assert.deepEqual(JSON.parse(JSON.stringify(plain.filter(isPlain))), plain);
   });
 
-  it("unpacks to the same envelopes in the same order, across consecutive batches", () => {
-    fc.assert(
+  it("unpacks to the same envelopes in the same order, across consecutive batches", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.array(envelope)), (batches) => {
         const packer = new Packer();
         for (const batch of batches) {

@@ -35,7 +35,7 @@ function cardOf(name: string, left: boolean = false) {
   return { name, left, key: name, addresses: [], version: 1 };
 }
 
-test("rosters converge regardless of the order and number of deliveries", () => {
+test("rosters converge regardless of the order and number of deliveries", async () => {
   const heard = (parts: readonly MemberList[]) => {
     const roster = new Roster("self", EMPTY_MEMBER_LIST);
     for (const part of parts) roster.merge(part);
@@ -46,13 +46,13 @@ test("rosters converge regardless of the order and number of deliveries", () => 
       roster.all.pins.find((pin) => pin.name === name),
     ]));
   };
-  fc.assert(fc.property(fc.array(known), (parts) => {
+  await fc.assert(fc.property(fc.array(known), (parts) => {
     assert.equal(heard([...parts].reverse().concat(parts)), heard(parts));
   }));
 });
 
-test("a machine's own member record replaces the records that other machines sent for it", () => {
-  fc.assert(fc.property(known, (rumours) => {
+test("a machine's own member record replaces the records that other machines sent for it", async () => {
+  await fc.assert(fc.property(known, (rumours) => {
     const [own, other] = [new Roster("a", EMPTY_MEMBER_LIST), new Roster("z", EMPTY_MEMBER_LIST)];
     const card = { key: "mine", addresses: ["here:1"] };
     own.publish(card);

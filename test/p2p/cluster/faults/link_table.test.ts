@@ -34,23 +34,23 @@ function same(a: object, b: object): void {
   }
 }
 
-test("combining link faults is commutative and associative", () => {
-  fc.assert(fc.property(fc.array(fault), fc.array(fault), (some, others) => {
+test("combining link faults is commutative and associative", async () => {
+  await fc.assert(fc.property(fc.array(fault), fc.array(fault), (some, others) => {
     const all = combineLinkFaults([...some, ...others]);
     same(combineLinkFaults([...others, ...some]), all);
     same(combineLinkFaults([combineLinkFaults(some), combineLinkFaults(others)]), all);
   }));
 });
 
-test("no faults combine to a clear link, and a single fault is unchanged", () => {
-  fc.assert(fc.property(fault, (one) => {
+test("no faults combine to a clear link, and a single fault is unchanged", async () => {
+  await fc.assert(fc.property(fault, (one) => {
     assert.deepEqual(combineLinkFaults([]), CLEAR);
     assert.deepEqual(combineLinkFaults([one, {}]), { ...CLEAR, ...one });
   }));
 });
 
-test("an added fault never improves a link, and fractions stay in range", () => {
-  fc.assert(fc.property(fc.array(fault), fault, (some, one) => {
+test("an added fault never improves a link, and fractions stay in range", async () => {
+  await fc.assert(fc.property(fc.array(fault), fault, (some, one) => {
     const [before, after] = [combineLinkFaults(some), combineLinkFaults([...some, one])];
     for (const key of ["delay", "jitter", "loss", "duplication", "reordering"] as const) {
       assert.ok(after[key] >= before[key] - 1e-12, key);
@@ -67,8 +67,8 @@ test("loss rates combine as independent probabilities", () => {
   assert.ok(Math.abs(combineLinkFaults([{ loss: 0.5 }, { loss: 0.2 }]).loss - 0.6) < 1e-12);
 });
 
-test("a link fault applies only in its own direction", () => {
-  fc.assert(fc.property(someone, someone, fault, (from, to, one) => {
+test("a link fault applies only in its own direction", async () => {
+  await fc.assert(fc.property(someone, someone, fault, (from, to, one) => {
     const pairs = pairsBetween(from, to);
     const rules = computeLinkRules([{ pairs, fault: one }], pairsBetween(PEERS, PEERS));
     assert.equal(rules.length, PEERS.length * (PEERS.length - 1));
@@ -79,8 +79,8 @@ test("a link fault applies only in its own direction", () => {
   }));
 });
 
-test("a partition connects only peers that share a group", () => {
-  fc.assert(fc.property(fc.array(someone, { maxLength: 3 }), (groups) => {
+test("a partition connects only peers that share a group", async () => {
+  await fc.assert(fc.property(fc.array(someone, { maxLength: 3 }), (groups) => {
     const parted = new Set(partitionedPairs(PEERS, groups, false).map(([a, b]) => `${a}${b}`));
     for (const a of PEERS) {
       for (const b of PEERS.filter((peer) => peer !== a)) {

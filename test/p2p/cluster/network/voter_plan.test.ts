@@ -70,9 +70,9 @@ for (
   test(`nextVoterChange() ${rule}`, () => assert.equal(changesFor(peersOf(peers)), changes));
 }
 
-test("nextVoterChange() reaches a stable voter set from any state", () => {
+test("nextVoterChange() reaches a stable voter set from any state", async () => {
   const marks = fc.constantFrom("", "*", "*?", "*x", "*g", "+", "*+", "-", "*-", "l", "*l");
-  fc.assert(fc.property(fc.array(marks, { maxLength: 12 }), (all) => {
+  await fc.assert(fc.property(fc.array(marks, { maxLength: 12 }), (all) => {
     const others = all.map((mark, i) => `${"abcdef"[i % 6]}${2 + Math.floor(i / 6)}${mark}`);
     changesFor(peersOf(["c1*!", ...others].join(" ")));
   }));

@@ -136,5 +136,5 @@ test("every download of a random crowd ends with the right bytes, within the lim
     for (const { id, up } of plans) assertUploadLimit(traffic, id, up);
   };
   const options = { numRuns: budget(6, 60), endOnFailure: true };
-  await fc.assert(fc.asyncProperty(randomCrowd, check), options);
+  await fc.assert(fc.property(randomCrowd, check), options);
 });

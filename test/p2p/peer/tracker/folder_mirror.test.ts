@@ -219,7 +219,7 @@ test("FolderMirror agrees with the tracker and reports every change, in any hist
     isRefreshed: fc.boolean(),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 30 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 10, maxLength: 30 }), async (steps) => {
       const network = new Network();
       const mirror = network.mirror("d/", false);
       for (const { peer, action, name, n, isRefreshed } of steps) {

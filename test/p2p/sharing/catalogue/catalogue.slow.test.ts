@@ -34,7 +34,7 @@ describe("Catalogue", () => {
     assert.equal(catalogue.size, MAX_FILES_PER_PEER);
   });
 
-  it("matches a simple reference model for any sequence of announcements", () => {
+  it("matches a simple reference model for any sequence of announcements", async () => {
     const name = fc.constantFrom("a", "A", "b/a", "ba", "é", "e\u0301", "x*");
     const file = fc.record({
       name,
@@ -47,7 +47,7 @@ describe("Catalogue", () => {
       files,
       how: fc.constantFrom("full", "delta", "delta", "dies"),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
         const catalogue = new Catalogue();
         const model = new Map<string, FileRecord[]>();
@@ -218,12 +218,12 @@ describe("search()", () => {
     }
   });
 
-  it("matches globs as a regular expression does", () => {
+  it("matches globs as a regular expression does", async () => {
     const letters = fc.constantFrom("a", "b", "/", ".", "𐀀");
     const text = fc.array(letters, { maxLength: 8 }).map((list) => list.join(""));
     const pattern = fc.array(fc.oneof(letters, fc.constantFrom("*", "?")), { maxLength: 6 })
       .map((list) => list.join(""));
-    fc.assert(
+    await fc.assert(
       fc.property(text, pattern, (name, glob) => {
         fc.pre(/[*?]/.test(glob) && !name.includes(glob));
         const one = new Catalogue();

@@ -73,7 +73,7 @@ type Story = typeof story extends fc.Arbitrary<infer T> ? T : never;
 
 describe("download() under random faults", () => {
   it("saves the correct bytes if live holders have every chunk, and otherwise reports the missing chunks", async () => {
-    await fc.assert(fc.asyncProperty(story, tell), { numRuns: CASES });
+    await fc.assert(fc.property(story, tell), { numRuns: CASES });
   });
 });
 

@@ -15,9 +15,9 @@ const manifest = manifestOf(new Uint8Array(320), 16);
 const indexes = fc.uniqueArray(fc.nat(19)).map((list) => list.sort((a, b) => a - b));
 
 describe("parseRanges()", () => {
-  it("reads the output of formatRanges()", () => {
+  it("reads the output of formatRanges()", async () => {
     assert.equal(formatRanges([0, 1, 2, 7, 9, 10]), "0-2,7,9-10");
-    fc.assert(fc.property(indexes, (list) => {
+    await fc.assert(fc.property(indexes, (list) => {
       fc.pre(list.length > 0);
       assert.deepEqual(parseRanges(formatRanges(list), 20), list);
     }));
@@ -48,7 +48,7 @@ describe("parseRanges()", () => {
 describe("readJournal()", () => {
   it("returns all appended chunks after any sequence of appends and reopenings", async () => {
     const pieces = fc.array(fc.tuple(indexes, fc.boolean()), { minLength: 1, maxLength: 6 });
-    await fc.assert(fc.asyncProperty(pieces, async (pieces) => {
+    await fc.assert(fc.property(pieces, async (pieces) => {
       const disk = new MemoryDisk(virtualClock());
       let journal = new Journal({ disk, hashing }, "/j", manifest, 0);
       const all = new Set<number>();
@@ -85,7 +85,7 @@ describe("readJournal()", () => {
     await journal.close();
     const whole = disk.bytesOf("/j")!;
     const header = whole.indexOf(10) + 1;
-    fc.assert(fc.property(fc.nat(whole.length - 1), fc.nat(255), (at, byte) => {
+    await fc.assert(fc.property(fc.nat(whole.length - 1), fc.nat(255), (at, byte) => {
       const torn = parseJournal(hashing, whole.slice(0, at), manifest);
       if (at < header) assert.equal(torn, undefined);
       else {

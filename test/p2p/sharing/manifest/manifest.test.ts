@@ -44,8 +44,8 @@ describe("chunk sizes", () => {
     assert.equal(chunkSizeFor(2 ** 40), 2 ** 24);
   });
 
-  it("divide a file into chunks whose lengths add up to its size", () => {
-    fc.assert(fc.property(fc.integer({ min: 0, max: 1_000 }), (size) => {
+  it("divide a file into chunks whose lengths add up to its size", async () => {
+    await fc.assert(fc.property(fc.integer({ min: 0, max: 1_000 }), (size) => {
       const chunkSize = chunkSizeFor(size, LIMITS);
       let sum = 0;
       for (let i = 0; i < chunkCount(size, chunkSize); i++) {
@@ -62,15 +62,15 @@ describe("fileIdOf()", () => {
   const content = fc.uint8Array({ maxLength: 200 });
   const chunkSizes = fc.constantFrom(16, 32, 64);
 
-  it("returns equal IDs only for equal content", () => {
-    fc.assert(fc.property(content, content, (a, b) => {
+  it("returns equal IDs only for equal content", async () => {
+    await fc.assert(fc.property(content, content, (a, b) => {
       const same = Buffer.compare(a, b) === 0;
       assert.equal(idOf(a, 16) === idOf(b, 16), same);
     }));
   });
 
-  it("returns another ID if any byte changes", () => {
-    fc.assert(
+  it("returns another ID if any byte changes", async () => {
+    await fc.assert(
       fc.property(content, fc.nat(), fc.integer({ min: 1, max: 255 }), (bytes, at, flip) => {
         fc.pre(bytes.length > 0);
         const other = bytes.slice();
@@ -80,8 +80,8 @@ describe("fileIdOf()", () => {
     );
   });
 
-  it("returns another ID if the size, the chunk size or any chunk hash changes", () => {
-    fc.assert(fc.property(content, chunkSizes, (bytes, chunkSize) => {
+  it("returns another ID if the size, the chunk size or any chunk hash changes", async () => {
+    await fc.assert(fc.property(content, chunkSizes, (bytes, chunkSize) => {
       const { size, chunks, fileId } = manifestOf(bytes, chunkSize);
       assert.notEqual(fileIdOf(hashing, size + 1, chunkSize, chunks), fileId);
       assert.notEqual(fileIdOf(hashing, size, chunkSize * 2, chunks), fileId);
@@ -103,12 +103,12 @@ describe("fileIdOf()", () => {
     );
   });
 
-  it("matches an independent implementation of the released ID format", () => {
+  it("matches an independent implementation of the released ID format", async () => {
     assert.equal(
       manifestOf(new Uint8Array(), 16).fileId,
       independentId(new Uint8Array(), 16),
     );
-    fc.assert(fc.property(content, chunkSizes, (bytes, chunkSize) => {
+    await fc.assert(fc.property(content, chunkSizes, (bytes, chunkSize) => {
       assert.equal(manifestOf(bytes, chunkSize).fileId, independentId(bytes, chunkSize));
     }));
   });
@@ -178,7 +178,7 @@ describe("readManifest()", () => {
 
 describe("buildManifest()", () => {
   it("hashes any content with any chunk size", async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.uint8Array({ maxLength: 300 }),
       fc.constantFrom(16, 32, 64),
       async (bytes, chunkSize) => {
