@@ -27,10 +27,10 @@ import { proverOf, secretOf } from "../../../../src/distributed/net/membership/s
 
 const bytes = (list: readonly Uint8Array[]) => new Uint8Array(list.flatMap((part) => [...part]));
 
-test("frames round-trip regardless of how the stream is split", () => {
+test("frames round-trip regardless of how the stream is split", async () => {
   const part = fc.uint8Array({ maxLength: 40 });
   const sent = fc.array(fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 40 }), part));
-  fc.assert(
+  await fc.assert(
     fc.property(
       sent,
       fc.iterator(fc.integer({ min: 1, max: 30 }), { minLength: Infinity }),
@@ -81,7 +81,7 @@ test("an error keeps its class although another class has the same name", () => 
   }
 });
 
-test("messages carry undefined, bytes and errors, and invalid messages are rejected", () => {
+test("messages carry undefined, bytes and errors, and invalid messages are rejected", async () => {
   const packing = new MessageCodec(cborg, taglib);
   const error = new NoTrackerError("search", 5_000, new Error("the last one"));
   const back = packing.unpack(packing.pack({ k: "failed", n: 3, error }));
@@ -91,18 +91,20 @@ test("messages carry undefined, bytes and errors, and invalid messages are rejec
   assert.deepEqual(packing.unpack(packing.pack(answer)), answer);
 
   const whole = packing.pack({ k: "tell", n: 0, to: "t1/1", method: "elect", args: ["a", {}] });
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(whole.length), (noise, at) => {
-    for (const hostile of [noise, bytes([whole.subarray(0, at), noise])]) {
-      try {
-        packing.unpack(hostile);
-      } catch (thrown) {
-        assert.ok(thrown instanceof NetworkError, String(thrown));
+  await fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(whole.length), (noise, at) => {
+      for (const hostile of [noise, bytes([whole.subarray(0, at), noise])]) {
+        try {
+          packing.unpack(hostile);
+        } catch (thrown) {
+          assert.ok(thrown instanceof NetworkError, String(thrown));
+        }
       }
-    }
-  }));
+    }),
+  );
 });
 
-costly.test("a value is either encoded as between threads, in the same order, or rejected", () => {
+costly.test("a value is either encoded as between threads, in the same order, or rejected", async () => {
   const packing = new MessageCodec(cborg, taglib);
   const across = (value: unknown) =>
     (packing.unpack(packing.pack({ k: "answer", n: 1, value })) as { value: unknown }).value;
@@ -129,14 +131,14 @@ costly.test("a value is either encoded as between threads, in the same order, or
     withSet: true,
     withNullPrototype: true,
   };
-  fc.assert(fc.property(fc.anything({ ...kinds, stringUnit: "binary" }), same));
+  await fc.assert(fc.property(fc.anything({ ...kinds, stringUnit: "binary" }), same));
   const deep = Array.from({ length: 300 }).reduce((inner) => [inner], []);
   for (const value of [deep, "\ud800", 10n ** 10_001n, new Number(1), new WeakRef({})]) {
     assert.throws(() => across(value), TypeError);
   }
 });
 
-test("the fast validation of calls and replies agrees with the schema", () => {
+test("the fast validation of calls and replies agrees with the schema", async () => {
   const wrong = fc.constantFrom(undefined, null, "", "x".repeat(513), -1, 0.5, 2 ** 60, [], {});
   const field = (right: unknown) =>
     fc.oneof({ weight: 12, arbitrary: fc.constant(right) }, { weight: 1, arbitrary: wrong });
@@ -161,7 +163,7 @@ test("the fast validation of calls and replies agrees with the schema", () => {
       return String(error);
     }
   };
-  fc.assert(fc.property(message, (value) => {
+  await fc.assert(fc.property(message, (value) => {
     assert.deepEqual(given(readMessage, value), given(readBySchema, value));
   }));
 });
