@@ -235,16 +235,15 @@ function writeStub(path, file, names) {
  */
 function renderCliStub(file, clientWords) {
   return `#!/usr/bin/env node
-if (process.getBuiltinModule === undefined) {
-  console.error("error: troupe needs Node 20.19, 22.12 or later; this is Node " + process.versions.node);
+if (!process.versions.deno && parseInt(process.versions.node) < 26) {
+  console.error("error: troupe needs Node 26 or later; this is Node " + process.versions.node);
   console.error("  Install a newer one from https://nodejs.org");
   process.exit(2);
 }
 // Node's own code for a program that ends while it waits; the command sets another.
 process.exitCode = 13;
-// Node 22 and later keep the compiled modules for the next command, if the cache is writable.
-const { enableCompileCache } = process.getBuiltinModule("node:module");
-if (enableCompileCache) enableCompileCache();
+// Node keeps the compiled modules for the next command, if the cache is writable. Deno cannot.
+process.getBuiltinModule("node:module").enableCompileCache?.();
 const clientWords = ${JSON.stringify(clientWords)};
 if (clientWords.includes(process.argv[2])) import("../../lib/${CLIENT_BUNDLE}.js");
 else import("../../lib/${file}.js");

@@ -1,9 +1,7 @@
 // `npm run nightly` or `deno task nightly`: runs the checks that take too long for every commit.
 // These are the statistical tests, all other tests with their full search budgets, 200,000 random
-// elections, and the model checker with wider bounds. On Node, the tests also run on Node 24. Exits
-// with code 1 if any check fails.
+// elections, and the model checker with wider bounds. Exits with code 1 if any check fails.
 import { spawnSync } from "node:child_process";
-import { delimiter, dirname } from "node:path";
 import process from "node:process";
 import { root } from "../files.mjs";
 
@@ -49,28 +47,5 @@ const failed = STEPS.filter((step) => {
   console.log(`-- ${((performance.now() - startedAt) / 1000).toFixed(0)} s`);
   return status !== 0 && !(status === INCONCLUSIVE && step.includes("--max-states"));
 });
-if (!DENO && !testOnNode24()) failed.push(["tests on Node 24"]);
 for (const step of failed) console.log(`FAILED: ${step.join(" ")}`);
 process.exitCode = failed.length === 0 ? 0 : 1;
-
-/** Returns false if the tests fail, or if the installation of Node 24 fails. */
-function testOnNode24() {
-  console.log("\n== tests on Node 24");
-  const search = spawnSync(process.execPath, ["scripts/checks/find_node.mjs", "24"], {
-    cwd: root,
-    stdio: ["ignore", "pipe", "inherit"],
-    encoding: "utf8",
-  });
-  if (search.status !== 0) return false;
-  const binary = search.stdout.trim();
-  if (binary === "") {
-    console.log("skipped, because it needs micromamba, or the path of Node 24 in NODE_24");
-    return true;
-  }
-  const { status } = spawnSync(binary, [TESTS, "--tier", "unit,smoke,int"], {
-    cwd: root,
-    stdio: "inherit",
-    env: { ...process.env, PATH: `${dirname(binary)}${delimiter}${process.env.PATH}` },
-  });
-  return status === 0;
-}

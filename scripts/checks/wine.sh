@@ -34,7 +34,7 @@ install_programs() {
   if [ ! -f "$scratch/node/node.exe" ]; then
     command -v micromamba >/dev/null || fail "micromamba is required to download Node for Windows."
     micromamba create --yes --quiet --platform win-64 --prefix "$scratch/node" \
-      --override-channels --channel conda-forge nodejs=22
+      --override-channels --channel conda-forge nodejs=26
   fi
 }
 

@@ -23,7 +23,7 @@ import { pathToFileURL } from "node:url";
 import { filesUnder, root } from "../files.mjs";
 
 const DENO = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).scripts.deno.split(" ");
-const TOOLS = ["jest@30.5.2", "vitest@4.1.12", "tsx@4.23.16", "@vercel/nft@1.11.23", "next@16.5.3"];
+const TOOLS = ["jest@30.5.2", "vitest@5.1.2", "tsx@4.23.18", "@vercel/nft@1.11.36", "next@16.5.3"];
 const MAX_INSTALLED_MIB = 30;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
@@ -183,7 +183,7 @@ function checkInstallations(tarball) {
   const dead = [...findDeadLinks(installed), ...findMissingSources(installed)];
   if (dead.length > 0) throw new Error(`Links lead nowhere in the package:\n${dead.join("\n")}`);
 
-  // Node 20 lacks `await using`, so compile the program with tsc, as users do.
+  // Compiling the program with tsc also checks the declarations of the package.
   writeFileSync(join(app, "app.ts"), PROGRAM);
   writeFileSync(
     join(app, "tsconfig.json"),

@@ -60,22 +60,22 @@ describe(".ci/run", { skip: process.platform !== "linux" }, () => {
       ["the build fails", { "run build": "exit 1" }, 0],
       ["the demo fails", { "start": "exit 1" }, 3],
       ["a stage runs no test", { "test": "true" }, 0],
-      ["the installation of Node 26 fails", { "scripts/checks/find_node.mjs 26": "exit 1" }, 3],
     ] as const
   ) {
     it(`fails if ${fault}`, async () => {
-      const { status, stdout } = await run(["node26", "test"], commands);
+      const { status, stdout } = await run(["test"], commands);
       assert.equal(status, 1, stdout);
       assert.ok(stdout.endsWith(`\n${passed} passed, 1 failed\n`), stdout);
     });
   }
 
-  it("runs the stage node26 if it finds a binary, and otherwise reports it as skipped", async () => {
-    const found = await run(["node26"], { "scripts/checks/find_node.mjs 26": 'echo "$0"' });
-    assert.match(found.stdout, /Node 26: 3 passed/);
-    const { status, stdout } = await run(["node26", "test"]);
-    assert.equal(status, 0, stdout);
-    assert.match(stdout, /^stage node26: skipped, because .*NODE_26$[^]*^stage test: \d+ s$/m);
+  it("installs Node 26 only on a machine with an older version", async () => {
+    const installation = /^== Node 26: micromamba create .* nodejs=26$[^]*^3 passed, 0 failed\n$/m;
+    assert.match(
+      (await run(["test"], { "scripts/build/old_node.mjs": "exit 1" })).stdout,
+      installation,
+    );
+    assert.doesNotMatch((await run(["test"])).stdout, /micromamba/);
   });
 });
 
@@ -88,7 +88,7 @@ async function run(stages: readonly string[], commands: Record<string, string> =
       ${Object.entries(commands).map(([args, code]) => `"${args}") ${code} ;;`).join("\n")}
       test | scripts/test.mjs*) ${PASSING_TESTS} ;;
     esac`;
-  for (const program of ["npm", "node"]) {
+  for (const program of ["npm", "node", "micromamba"]) {
     await project.write(program, stub);
     chmodSync(join(project.path, program), 0o755);
   }

@@ -10,8 +10,8 @@ import { ORDER_FILES, startEndlessResponse, startOrder } from "./nextjs_orders.m
 import { checkRecipe, readBlock } from "./recipe.mjs";
 
 const PACKAGES = [
-  ...["next@16.5.3", "react@19", "react-dom@19", "pg@8", "libsql@0.5"],
-  ...["typescript@6", "@types/node@20", "@types/pg@8", "@types/react@19"],
+  ...["next@16.5.3", "react@19", "react-dom@19", "pg@8"],
+  ...["typescript@6", "@types/node@26", "@types/pg@8", "@types/react@19"],
 ];
 
 process.env.NEXT_TELEMETRY_DISABLED = "1";

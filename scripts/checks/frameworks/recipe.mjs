@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import process from "node:process";
-import Sqlite from "libsql";
+import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
 import { freePort } from "../../../dist/test/support/free_port.js";
 import { startDatabase } from "../../../dist/test/support/databases/databases.js";
@@ -144,7 +144,7 @@ function useSqlite(path) {
     env: { DATABASE_URL: "" },
     countSystems() {
       if (!existsSync(path)) return 0;
-      const db = new Sqlite(path);
+      const db = new DatabaseSync(path);
       try {
         return db.prepare("SELECT 1 FROM troupe_running WHERE name = 'visits'").all().length;
       } finally {

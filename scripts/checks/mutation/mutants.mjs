@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 // deno-lint-ignore no-import-prefix -- Only this command needs the package, so npm does not install it.
-import { Instrumenter } from "npm:@stryker-mutator/instrumenter@10.1.1";
+import { Instrumenter } from "npm:@stryker-mutator/instrumenter@10.3.0";
 import { createProgram, findDeclaration, findOmissions } from "./omissions.mjs";
 
 /**

@@ -15,11 +15,10 @@ test("each simulated thread has its own modules, which see virtual time", async 
   expect(results).toEqual(Array(4).fill("1,1,2,2024,2024"));
 });
 
-test("a TypeScript actor loads as in a real thread, or its error names tsx", async () => {
+test("a TypeScript actor loads as in a real thread", async () => {
   const world = await simulate({ seed: 1 });
   const result = await world.spawn(fromModule(new URL("./typed_counter.ts", import.meta.url)))
     .then(async ({ ask }) => (await ask.add()).join(), (error) => error.message);
   await world.close();
-  const canLoad = process.features.typescript || process.env.NODE_OPTIONS?.includes("tsx");
-  expect(result).toMatch(canLoad ? /^1,1,2$/ : /--import=tsx/);
+  expect(result).toBe("1,1,2");
 });

@@ -1,3 +1,3 @@
-// An actor that Node.js 20 can load only with tsx.
+// An actor in TypeScript.
 export { default } from "./counter.js";
 export const start: number = 0;
