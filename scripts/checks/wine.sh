@@ -34,7 +34,8 @@ install_programs() {
   if [ ! -f "$scratch/node/node.exe" ]; then
     command -v micromamba >/dev/null || fail "micromamba is required to download Node for Windows."
     micromamba create --yes --quiet --platform win-64 --prefix "$scratch/node" \
-      --override-channels --channel conda-forge nodejs=26
+      --override-channels --channel conda-forge nodejs=26 ||
+      fail "micromamba could not install Node 26 for Windows from conda-forge."
   fi
 }
 
