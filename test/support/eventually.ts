@@ -90,7 +90,7 @@ interface Limit extends Disposable {
 }
 
 function limited(timeoutMs: number, signal: AbortSignal | undefined): Limit {
-  const { promise, resolve } = withResolvers<undefined>();
+  const { promise, resolve } = Promise.withResolvers<undefined>();
   const end = (why: string) => {
     limit.why ??= why;
     resolve(undefined);
@@ -124,21 +124,14 @@ function polled(intervalMs: number): Changes {
 }
 
 function announced(wakeOn: (wake: () => void) => () => void): Changes {
-  let bell = withResolvers<void>();
+  let bell = Promise.withResolvers<void>();
   const unsubscribe = wakeOn(() => bell.resolve());
   return {
     // A change that was reported during the last probe resolves this call immediately.
     async next() {
       await bell.promise;
-      bell = withResolvers();
+      bell = Promise.withResolvers();
     },
     [Symbol.dispose]: unsubscribe,
   };
-}
-
-/** `Promise.withResolvers` for Node 20. */
-function withResolvers<T>(): { promise: Promise<T>; resolve: (value: T) => void } {
-  let resolve!: (value: T) => void;
-  const promise = new Promise<T>((r) => resolve = r);
-  return { promise, resolve };
 }

@@ -1,13 +1,12 @@
 // Finds the parameters of `--set` and `--matrix` that a scenario program never read.
 
-import { groupBy } from "../../actors/util/group_by.ts";
 import { hasReadParam } from "../../lab/programs/params.ts";
 import { RunFolder } from "../../lab/run_folder/read.ts";
 import type { SettingOutcome } from "../../lab/sweep/options.ts";
 
 /** Returns a message for each parameter that no run of any setting of a program has read. */
 export function findUnreadParams(outcomes: readonly SettingOutcome[]): string[] {
-  return [...groupBy(outcomes, ({ setting }) => setting.file)].flatMap(([file, settings]) =>
+  return [...Map.groupBy(outcomes, ({ setting }) => setting.file)].flatMap(([file, settings]) =>
     listUnread(settings).map((name) =>
       `${file}: no run read c.params.${name}, so the result is inconclusive. Check the name.`
     )

@@ -1,6 +1,5 @@
 // Formats the verdicts of a matrix over several scenario files as one table.
 
-import { groupBy } from "../../actors/util/group_by.ts";
 import { printable } from "../../actors/util/text.ts";
 import { shortKeys } from "../../lab/run_folder/layout.ts";
 import type { Setting, SettingOutcome } from "../../lab/sweep/mod.ts";
@@ -16,10 +15,10 @@ export function formatVerdictTable(
   outcomes: readonly SettingOutcome[],
 ): string | undefined {
   const ofMatrix = plan.filter(({ matrix }) => matrix !== undefined);
-  const files = [...groupBy(ofMatrix, ({ file }) => file)];
+  const files = [...Map.groupBy(ofMatrix, ({ file }) => file)];
   if (files.length < 2) return undefined;
   const verdicts = new Map(outcomes.map(({ setting, verdict }) => [setting, verdict.verdict]));
-  const bySettings = groupBy(ofMatrix, ({ matrix }) => JSON.stringify(matrix!.settings));
+  const bySettings = Map.groupBy(ofMatrix, ({ matrix }) => JSON.stringify(matrix!.settings));
   const rows = [...bySettings.values()].map((settings) => {
     const values = Object.values(settings[0]!.matrix!.settings).map((value) => printable(value));
     const cells = files.map(([file]) => {

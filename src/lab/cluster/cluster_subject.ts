@@ -1,7 +1,6 @@
 // Makes the built-in cluster the system under test of a run.
 
 import type { Random, SystemEvent } from "../../actors/mod.ts";
-import { groupBy } from "../../actors/util/group_by.ts";
 import type { Cluster, ClusterTime, FaultVerb } from "../../p2p/cluster/mod.ts";
 import type { LocalCluster } from "../../p2p/cluster/cluster.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
@@ -349,7 +348,7 @@ export class ClusterSubject implements Subject {
   /** Returns the peers that each action and fault selected. The list is empty if it never fired. */
   #listTargets({ work, faults }: Schedule): Record<string, string[]> {
     const injected = this.#run.faults.fired.filter(({ failed }) => failed === undefined);
-    const firings = groupBy(injected, ({ planned }) => planned);
+    const firings = Map.groupBy(injected, ({ planned }) => planned);
     return Object.fromEntries([...work, ...faults].map(({ id }) => {
       const peers = this.workload.targets.get(id) ?? firings.get(id)?.flatMap(({ peers }) => peers);
       return [id, [...new Set(peers)]];

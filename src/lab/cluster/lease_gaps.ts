@@ -1,6 +1,5 @@
 // Finds the periods in which a quorum follows a tracker that has no lease, and so answers nothing.
 
-import { groupBy } from "../../actors/util/group_by.ts";
 import type { TraceLine } from "../core/results/run_result.ts";
 import type { Period } from "../core/outage_samples.ts";
 import type { Outage } from "../core/outages.ts";
@@ -13,7 +12,7 @@ import type { Outage } from "../core/outages.ts";
  * @param lines the trace, in time order
  */
 export function findLeaseGaps(lines: readonly TraceLine[], outages: readonly Outage[]): Period[] {
-  const changes = groupBy(listLeaseChanges(lines), ({ peer, epoch }) => `${peer} ${epoch}`);
+  const changes = Map.groupBy(listLeaseChanges(lines), ({ peer, epoch }) => `${peer} ${epoch}`);
   return outages.flatMap(({ next, until: from = Infinity }, i) => {
     if (next === undefined) return [];
     const to = outages[i + 1]?.at ?? Infinity;

@@ -1,6 +1,5 @@
 // Computes the statistics of one run of the built-in cluster.
 
-import { groupBy } from "../../actors/util/group_by.ts";
 import type { Traffic } from "../../p2p/peer/traffic.ts";
 import type { SeenDownload } from "./checks/observations.ts";
 import {
@@ -143,7 +142,7 @@ function countSearches(
   searches: readonly PeerInterval[],
   end: RunEnd,
 ): NonNullable<RunStats["searches"]> {
-  return [...groupBy(searches, ({ peer }) => peer)].map(([peer, own]) => {
+  return [...Map.groupBy(searches, ({ peer }) => peer)].map(([peer, own]) => {
     const failures = own.filter(({ failedAt }) => failedAt !== undefined);
     const done = own.filter((search) => endsInTime(search, end)).length;
     return {
@@ -161,8 +160,11 @@ function totalsByPeer(
   lines: readonly TraceLine[],
   end: RunEnd,
 ): PeerStats["downloads"] {
-  const requests = groupBy(downloads, ({ peer }) => peer);
-  const events = groupBy(lines.filter(({ kind }) => kind === "download.done"), ({ peer }) => peer!);
+  const requests = Map.groupBy(downloads, ({ peer }) => peer);
+  const events = Map.groupBy(
+    lines.filter(({ kind }) => kind === "download.done"),
+    ({ peer }) => peer!,
+  );
   return [...new Set([...requests.keys(), ...events.keys()])].map((peer) => {
     const own = requests.get(peer) ?? [];
     const completed = own.filter(({ done }) => done !== undefined);

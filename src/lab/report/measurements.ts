@@ -1,6 +1,5 @@
 // Shows what a scenario measured: the key figures, and the distributions of their samples.
 
-import { groupBy } from "../../actors/util/group_by.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import { sampleCsvLines } from "../summary/csv.ts";
 import type { Summary } from "../summary/summarise.ts";
@@ -80,7 +79,7 @@ export function renderDistributionsSection(
   const all = figures.flatMap(({ stat }) => lookUpStat(stat, recorded)?.metric ?? [])
     .filter(({ name }) => !isFailoverTotal(name));
   const metrics = [...new Map(all.map((metric) => [metric.name, metric])).values()];
-  const byBase = groupBy(metrics, ({ name }) => splitGroup(name).base);
+  const byBase = Map.groupBy(metrics, ({ name }) => splitGroup(name).base);
   const charts = [...byBase].flatMap(([base, shared]) => {
     const sets = shared.map(({ name }) => ({
       ...poolSamples(listSamples(results, name)),

@@ -1,6 +1,5 @@
 // Merges the notes of a matrix's settings, so that a note that many settings share appears once.
 
-import { groupBy } from "../../actors/util/group_by.ts";
 import { formatSettings } from "../run_folder/layout.ts";
 import type { MatrixRow } from "../run_folder/matrix.ts";
 import { shorten } from "./setup.ts";
@@ -18,9 +17,9 @@ export function mergeSettingNotes(rows: readonly Row[]): string[] {
   const occurrences = rows.flatMap((row) => (row.notes ?? []).map((note) => ({ row, note })));
   const nameRows = (found: typeof occurrences): string =>
     describeSettings([...new Set(found.map(({ row }) => row))], rows);
-  return [...groupBy(occurrences, ({ note }) => note.replace(FIGURE, "#")).values()].flatMap(
+  return [...Map.groupBy(occurrences, ({ note }) => note.replace(FIGURE, "#")).values()].flatMap(
     (similar) => {
-      const variants = groupBy(similar, ({ note }) => note);
+      const variants = Map.groupBy(similar, ({ note }) => note);
       const { row, note } = similar[0]!;
       if (variants.size > MAX_VARIANTS && similar.some((other) => other.row !== row)) {
         const where = nameRows(similar) || "All settings";

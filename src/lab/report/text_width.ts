@@ -1,7 +1,6 @@
 // Estimates the width of the text in a drawing, and shortens text that does not fit.
 
 import stringWidth from "fast-string-width";
-import { groupBy } from "../../actors/util/group_by.ts";
 
 /** Approximate width of a Latin character at a font size of 12 pixels. */
 const CHAR_PX = 6.6;
@@ -19,7 +18,7 @@ export function clip(text: string, width: number): string {
 /** Shortens distinct names to about `width` pixels, and keeps them distinct. */
 export function shortenNames(names: readonly string[], width: number): string[] {
   const shortened = new Map<string, string>();
-  for (const [short, alike] of groupBy(names, (name) => clipMiddle(name, width))) {
+  for (const [short, alike] of Map.groupBy(names, (name) => clipMiddle(name, width))) {
     for (const name of alike) {
       shortened.set(name, alike.length === 1 ? short : keepDifference(name, alike, width));
     }

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { groupBy } from "../../../src/actors/util/group_by.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import type { MatrixRow } from "../../../src/lab/run_folder/matrix.ts";
 import { renderHtml } from "./sample.ts";
@@ -53,10 +52,10 @@ function listLegendEntries(
 }
 
 function assertOneToOne(entries: readonly { name: string; color: string }[]): void {
-  for (const [color, same] of groupBy(entries, ({ color }) => color)) {
+  for (const [color, same] of Map.groupBy(entries, ({ color }) => color)) {
     assert.deepEqual([...new Set(same.map(({ name }) => name))], [same[0]!.name], color);
   }
-  for (const [name, same] of groupBy(entries, ({ name }) => name)) {
+  for (const [name, same] of Map.groupBy(entries, ({ name }) => name)) {
     assert.equal(new Set(same.map(({ color }) => color)).size, 1, name);
   }
 }

@@ -45,8 +45,7 @@ export class TerminatingThreads {
   add(thread: OwnedThread): void {
     const endedAt = this.#clock.now();
     const since = (): number => this.#clock.now() - endedAt;
-    let settle!: () => void;
-    const settled = new Promise<void>((resolve) => (settle = resolve));
+    const { promise: settled, resolve: settle } = Promise.withResolvers<void>();
     const dead: TerminatingThread = { thread, endedAt, settled, zombie: false };
     this.#dead.add(dead);
     const timer = this.#clock.setTimeout(() => {
