@@ -49,7 +49,7 @@ export interface Io {
   readonly stdout: Output;
   readonly stderr: Output;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** The runtime and its version, such as `node 20.20.2`. */
+  /** The runtime and its version, such as `node 26.15.1`. */
   readonly runtime: string;
   /** The absolute path of the working directory. */
   readonly cwd: string;

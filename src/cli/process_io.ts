@@ -153,7 +153,7 @@ function isStartedByNohup({ _: program = "" }: NodeJS.ProcessEnv): boolean {
   return /(^|\/)nohup$/.test(program);
 }
 
-/** Returns the runtime and its version, such as `node 20.20.2` or `deno 2.9.6`. */
+/** Returns the runtime and its version, such as `node 26.15.1` or `deno 2.9.6`. */
 function runtimeName(): string {
   const { deno, node } = process.versions;
   return deno === undefined ? `node ${node}` : `deno ${deno}`;

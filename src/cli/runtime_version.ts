@@ -5,15 +5,13 @@
  * Returns a sentence that names the required version, or `undefined` if `runtime` is supported. For
  * Node, the range is `engines` in package.json.
  *
- * @param runtime a name and a version, such as `node 20.20.2` or `deno 2.9.6`
+ * @param runtime a name and a version, such as `node 26.15.1` or `deno 2.9.6`
  */
 export function findUpgradeHint(runtime: string): string | undefined {
   const [name, version = ""] = runtime.split(" ");
   const [major = 0, minor = 0] = version.split(".").map((part) => parseInt(part));
-  const isAtLeast = (leastMajor: number, leastMinor: number): boolean =>
-    major > leastMajor || (major === leastMajor && minor >= leastMinor);
   const [isSupported, needed] = name === "deno"
-    ? [isAtLeast(2, 9), "Deno 2.9"]
-    : [major === 20 ? minor >= 19 : isAtLeast(22, 12), "Node 20.19, 22.12"];
+    ? [major > 2 || (major === 2 && minor >= 9), "Deno 2.9"]
+    : [major >= 26, "Node 26"];
   return isSupported ? undefined : `troupe needs ${needed} or later.`;
 }

@@ -39,7 +39,7 @@ describe("troupe demo", () => {
     assert.ok(!stdout.includes("FAIL") && !stdout.includes("\x1b"));
     for (
       const part of [
-        /^troupe 0\.\d+\.\d+ - node 20$/m,
+        /^troupe 0\.\d+\.\d+ - node 26$/m,
         /peer-1..5 started in 5 worker threads, seed 4217$/m,
         /^ *\d+\.\d\ds {2}all peers follow the tracker \(leader\) peer-1, epoch 1$/m,
         /^ *NAME +SIZE +FILE ID +HOLDERS$/m,

@@ -33,7 +33,7 @@ async function hosted(options: { name?: string; down?: () => void } = {}) {
   const control = await openControl({
     env,
     name: options.name,
-    runtime: "node 20",
+    runtime: "node 26",
     cluster,
     startedAt: 0,
     down: options.down ?? (() => {}),
@@ -74,7 +74,7 @@ describe("the control socket", () => {
     await using host = await hosted();
     await using remote = await RemoteCluster.connect(host.control.path);
     await remote.follow();
-    assert.equal(remote.info.runtime, "node 20");
+    assert.equal(remote.info.runtime, "node 26");
     // The time of day says nothing: this clock began in 1970.
     assert.ok(remote.now() < 3_600_000, `${remote.now()} ms`);
     assert.deepEqual(remote.peers, ["peer-1", "peer-2", "peer-3", "peer-4", "peer-5"]);

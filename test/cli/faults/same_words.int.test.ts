@@ -31,7 +31,7 @@ for (const place of ["shell", "console"]) {
     await using _control = await openControl({
       env,
       name: "otter",
-      runtime: "node 20",
+      runtime: "node 26",
       cluster,
       startedAt: Date.now(),
       down() {},

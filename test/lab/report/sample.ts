@@ -137,6 +137,6 @@ export function sampleInput(n: number): ReportInput {
     results,
     traced: [{ why: "the worst run", result: results[0]!, lines: LINES }],
     commands: ["troupe replay latest --seed 42"],
-    facts: { runtime: "node 20" },
+    facts: { runtime: "node 26" },
   };
 }

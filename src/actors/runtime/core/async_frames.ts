@@ -1,5 +1,4 @@
-// Keeps the scope and the marks of running code in one `AsyncLocalStorage`. Before Node 24, each
-// enabled storage slows down every promise in its thread.
+// Keeps the scope and the marks of running code in one `AsyncLocalStorage`.
 
 import type { AsyncMarks, Scopes } from "../../cell/async_context.ts";
 
@@ -18,19 +17,15 @@ interface Frame {
 interface FrameStorage {
   run<T>(frame: Frame, fn: () => T): T;
   getStore(): Frame | undefined;
-  disable(): void;
 }
 
 export class AsyncFrames implements Scopes {
   readonly #storage: FrameStorage;
-  readonly #onUnused: () => void;
-  #openMarks = 0;
   /** Stays true, because code that outlives a failed transaction must still find it. */
   #hasScopes = false;
 
-  constructor(storage: FrameStorage, onUnused: () => void) {
+  constructor(storage: FrameStorage) {
     this.#storage = storage;
-    this.#onUnused = onUnused;
   }
 
   run<T>(scope: object | undefined, fn: () => T): T {
@@ -49,11 +44,7 @@ export class AsyncFrames implements Scopes {
       run: (mark, fn) => {
         const outer = storage.getStore();
         const marks = { owner, mark, rest: without(owner, outer?.marks) };
-        this.#openMarks++;
         return storage.run({ scope: outer?.scope, marks }, fn);
-      },
-      release: () => {
-        if (--this.#openMarks === 0 && !this.#hasScopes) this.#onUnused();
       },
       current() {
         let list = storage.getStore()?.marks;
@@ -62,10 +53,6 @@ export class AsyncFrames implements Scopes {
       },
     };
     return owner;
-  }
-
-  disableIfUnused(): void {
-    if (this.#openMarks === 0 && !this.#hasScopes) this.#storage.disable();
   }
 }
 
