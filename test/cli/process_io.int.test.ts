@@ -87,13 +87,12 @@ test("exec() returns when the program exits, although its child keeps stderr ope
 });
 
 test("many runs stay on the main thread if Node does not permit workers", {
-  skip: !process.allowedNodeEnvironmentFlags.has("--experimental-permission") &&
-    "later versions of Node have another flag",
+  skip: "deno" in process.versions && "it needs Node's permission model",
 }, async () => {
   await using dir = await tempDir();
   await writeFile(join(dir.path, "x.yaml"), "scenario: idle\ncluster: { peers: 1 }\nuntil: 1s\n");
   const [program, ...words] = PROGRAM;
-  const flags = ["--experimental-permission", "--allow-fs-read=*", "--allow-fs-write=*"];
+  const flags = ["--permission", "--allow-fs-read=*", "--allow-fs-write=*"];
   const argv = [...flags, ...words, "run", "x.yaml", "--runs", "100", "--json"];
   const { stdout } = await promisify(execFile)(program!, argv, { cwd: dir.path });
   assert.equal(JSON.parse(stdout).verdict, "pass");

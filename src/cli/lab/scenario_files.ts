@@ -18,7 +18,7 @@ function isSkippedFolder(folder: string): boolean {
   return folder.startsWith(".") || folder === "node_modules";
 }
 
-/** Returns whether this runtime can load `path`. Some Node versions cannot load TypeScript. */
+/** Returns whether this runtime can load `path`. Type stripping may be disabled. */
 function canLoad(path: string): boolean {
   return !/ts$/.test(path) || loadsTypeScript();
 }

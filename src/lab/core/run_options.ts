@@ -60,7 +60,7 @@ export class RefusedFaultError extends TroupeError {
 
 /**
  * A file does not contain a scenario, or the current runtime cannot load the file. Export the
- * result of `scenario()` as the default export, and use Deno or Node 22.18 or later for TypeScript.
+ * result of `scenario()` as the default export, and do not use `--no-strip-types` with TypeScript.
  */
 export class NoScenarioError extends TroupeError {
   /** The error code, `usage`. */

@@ -8,14 +8,6 @@ import type { DenoScopes } from "./deno_scopes.ts";
 import { isRelative } from "./scan_imports.ts";
 import type { SourceFile } from "./source_file.ts";
 
-type Resolve = (specifier: string, context: object) => { readonly url: string };
-type RegisterHooks = (hooks: {
-  resolve(specifier: string, context: object, next: Resolve): object;
-}) => { deregister(): void };
-
-/** Node.js has this function since 22.15. */
-const { registerHooks } = module as { registerHooks?: RegisterHooks };
-
 /** Returns the URL that `require(specifier)` would load, or undefined if it would fail. */
 export function resolveForRequire(specifier: string, importer: SourceFile): string | undefined {
   try {
@@ -34,11 +26,7 @@ export async function resolveForImport(
 ): Promise<string | undefined> {
   try {
     if (RUNTIME === "deno") return await resolveOnDeno(specifier, importer.path, scopes);
-    if (registerHooks !== undefined) return await resolveWithHook(specifier, importer.realPath);
-    // Older versions need a thread to answer, which a project with plain imports does not need.
-    const isPlain = isRelative(specifier) || specifier.startsWith("node:");
-    return (isPlain ? resolveForRequire(specifier, importer) : undefined) ??
-      resolveOnHookThread(specifier, importer.realPath);
+    return await resolveWithHook(specifier, importer.realPath);
   } catch {
     return undefined;
   }
@@ -67,7 +55,7 @@ let probeCount = 0;
 async function resolveWithHook(specifier: string, importer: string): Promise<string> {
   const probe = `troupe-probe:${probeCount++}`;
   let url = "";
-  const hooks = registerHooks!({
+  const hooks = module.registerHooks({
     resolve(name, context, next) {
       if (name !== probe) return next(name, context);
       url = next(specifier, { ...context, parentURL: pathToFileURL(importer).href }).url;
@@ -80,21 +68,4 @@ async function resolveWithHook(specifier: string, importer: string): Promise<str
   } finally {
     hooks.deregister();
   }
-}
-
-/** Lets `import.meta.resolve()` take another importer, which Node offers only behind a flag. */
-const THREAD_HOOK = `data:text/javascript,${
-  encodeURIComponent(`export function resolve(name, context, next) {
-    if (!name.startsWith("troupe-resolve:")) return next(name, context);
-    const { specifier, parentURL } = Object.fromEntries(new URL(name).searchParams);
-    return next(specifier, { ...context, parentURL });
-  }`)
-}`;
-let hasHookThread = false;
-
-function resolveOnHookThread(specifier: string, importer: string): string {
-  if (!hasHookThread) module.register(THREAD_HOOK);
-  hasHookThread = true;
-  const query = new URLSearchParams({ specifier, parentURL: pathToFileURL(importer).href });
-  return import.meta.resolve(`troupe-resolve:?${query}`);
 }

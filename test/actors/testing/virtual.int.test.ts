@@ -137,10 +137,8 @@ test("Intl.DateTimeFormat without a date formats the virtual time only in an act
   assert.deepEqual(years(), [REAL_YEAR, REAL_YEAR, 1970]);
 });
 
-test("Temporal.Now reads the virtual time only in an actor", {
-  skip: !("Temporal" in globalThis) && "this runtime has no Temporal",
-}, async () => {
-  const { Now } = Reflect.get(globalThis, "Temporal");
+test("Temporal.Now reads the virtual time only in an actor", async () => {
+  const { Now } = Temporal;
   const read = () =>
     [
       Now.instant(),

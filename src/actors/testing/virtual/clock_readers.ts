@@ -3,20 +3,6 @@
 import { SIMULATION_EPOCH_MS } from "../../simulation/thread_loop.ts";
 import { ENVIRONMENT, type Fn, patchFunctions, wrapFunction } from "./patch.ts";
 
-/** The parts of `Temporal` that this module uses. Older runtimes do not have it. */
-interface TemporalApi {
-  readonly Now: { timeZoneId(): string };
-  readonly Instant: {
-    fromEpochMilliseconds(ms: number): { toZonedDateTimeISO(zone: unknown): ZonedDateTime };
-  };
-}
-
-interface ZonedDateTime {
-  toPlainDateTime(): unknown;
-  toPlainDate(): unknown;
-  toPlainTime(): unknown;
-}
-
 /** Call it only once. */
 export function patchClockReaders(): void {
   patchTemporal();
@@ -25,12 +11,12 @@ export function patchClockReaders(): void {
 }
 
 function patchTemporal(): void {
-  const temporal = Reflect.get(globalThis, "Temporal") as TemporalApi | undefined;
-  if (temporal === undefined) return;
-  const { Now, Instant } = temporal;
+  // Node can be built without `Temporal`.
+  if (typeof Temporal === "undefined") return;
+  const { Now, Instant } = Temporal;
   const instant = () =>
     Instant.fromEpochMilliseconds(Math.floor(ENVIRONMENT.getStore()!.clock.wall()));
-  const inZone = (zone: unknown = Now.timeZoneId()): ZonedDateTime =>
+  const inZone = (zone: Temporal.TimeZoneLike = Now.timeZoneId()): Temporal.ZonedDateTime =>
     instant().toZonedDateTimeISO(zone);
   patchFunctions(Now, {
     instant,

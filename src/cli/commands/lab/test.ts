@@ -179,8 +179,8 @@ async function buildTestCommand(file: string): Promise<[string, ...string[]]> {
     return [process.execPath, resolveVitest(file), "run", "--testTimeout=0", file];
   }
   if (/ts$/.test(file) && !loadsTypeScript()) {
-    throw new UsageError(`Node ${process.versions.node} cannot load the TypeScript file ${file}`, {
-      hint: "Use Deno, Node 22.18 or later, or vitest, or compile the file to JavaScript first.",
+    throw new UsageError(`Node cannot load the TypeScript file ${file}`, {
+      hint: "Remove --no-strip-types, use vitest, or compile the file to JavaScript first.",
     });
   }
   return [process.execPath, "--test-reporter=spec", file];

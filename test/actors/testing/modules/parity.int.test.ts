@@ -2,7 +2,6 @@
 // on every supported runtime.
 
 import assert from "node:assert/strict";
-import process from "node:process";
 import { test } from "node:test";
 import { PROGRAMS } from "./programs.ts";
 import { createProject, IMPORT_ACTOR, IMPORTS, ON_DENO, runMain } from "./project.ts";
@@ -38,12 +37,9 @@ await system.shutdown();
 console.log(JSON.stringify(results));`;
 
 /** Returns whether a real thread may refuse the program `name`. All others must give a value. */
-function mayFail(name: string, setup: string): boolean {
+function mayFail(name: string): boolean {
   // With troupe's configuration, Deno does not look for packages in `node_modules`.
   if (/conditions of a package|side effects/.test(name)) return ON_DENO;
-  if (/TypeScript/.test(name)) {
-    return !ON_DENO && !process.features.typescript && !/tsx/.test(setup);
-  }
   return /missing export$|cannot find|its extension|assertion/.test(name);
 }
 
@@ -74,7 +70,7 @@ for (const { title, flags, env } of SETUPS) {
     const { stdout, stderr } = await runMain(dir, flags, env);
     const differences = JSON.parse(stdout).flatMap((results, i: number) => {
       const outcomes = new Set(results.map((one) => one.error ? "error" : JSON.stringify(one)));
-      const isRight = outcomes.size === 1 && (!outcomes.has("error") || mayFail(NAMES[i], title));
+      const isRight = outcomes.size === 1 && (!outcomes.has("error") || mayFail(NAMES[i]));
       return isRight ? [] : `${NAMES[i]}: ${JSON.stringify(results)}`;
     });
     assert.deepEqual(differences, []);

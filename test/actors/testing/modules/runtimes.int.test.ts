@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import process from "node:process";
 import { test } from "node:test";
 import { createProject, IMPORT_ACTOR, IMPORTS, ON_DENO, runMain, runRuntime } from "./project.ts";
 
@@ -32,9 +31,7 @@ test("a runtime whose loader works differently fails with the name of freshModul
   }
 });
 
-test("syntax that only the runtime understands fails with the name of freshModules", {
-  skip: parseInt(process.versions.node) < 26 && !ON_DENO && "it lacks source phase imports",
-}, async () => {
+test("syntax that only the runtime understands fails with the name of freshModules", async () => {
   await using dir = await createProject({
     "main.mjs": createMain(),
     "actor.mjs": createActor('const load = () => import.source("./a.wasm");', '"started"'),
@@ -43,14 +40,16 @@ test("syntax that only the runtime understands fails with the name of freshModul
 });
 
 test("a TypeScript actor names tsx if the runtime cannot load it", {
-  skip: (ON_DENO || Boolean(process.features.typescript)) && "it knows TypeScript",
+  skip: ON_DENO && "it knows TypeScript",
 }, async () => {
   await using dir = await createProject({
     "main.mjs": createMain("actor.mts"),
     "actor.mts": createActor("const answer: number = 42;", "answer"),
   });
-  assert.match((await runMain(dir)).stdout, /cannot load this TypeScript .*--import=tsx/);
-  assert.equal((await runMain(dir, [`--import=${import.meta.resolve("tsx")}`])).stdout, "42\n");
+  const flags = ["--no-strip-types"];
+  assert.match((await runMain(dir, flags)).stdout, /cannot load this TypeScript .*--import=tsx/);
+  flags.push(`--import=${import.meta.resolve("tsx")}`);
+  assert.equal((await runMain(dir, flags)).stdout, "42\n");
 });
 
 test("a simulated thread gets the export conditions of the process", {

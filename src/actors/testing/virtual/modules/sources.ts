@@ -1,6 +1,7 @@
 // Asks the runtime and its loaders for the JavaScript of a module and for the targets of its
 // imports, without running the module. troupe therefore has no resolver or compiler of its own.
 
+import type { RegisterHooksOptions } from "node:module";
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -43,12 +44,6 @@ interface Loader extends NodeJS.Module {
   _compile(source: string, path: string, format?: string, usesSource?: boolean): void;
 }
 
-/** These functions exist since Node.js 22.15. */
-const { registerHooks, stripTypeScriptTypes } = nativeModule as {
-  registerHooks?(hooks: object): { deregister(): void };
-  stripTypeScriptTypes?(source: string, options: object): string;
-};
-
 /** The parameters of the function in which a CommonJS file runs. */
 export const COMMONJS_PARAMETERS: readonly string[] = [
   "exports",
@@ -63,32 +58,30 @@ const GENERATED = "\n//# sourceURL=troupe";
 
 const toDataUrl = (source: string): string => `data:text/javascript,${encodeURIComponent(source)}`;
 
-/**
- * Turns an import of `troupe-source:<url>` into a module that exports a {@linkcode ModuleText}. It
- * is a string because Node.js 20 runs hooks in another thread, where `next` returns promises.
- */
-const HOOKS = toDataUrl(`
-  const [SCHEME, MARKER] = ["troupe-source:", /[?&]troupe-source$/];
-  const then = (value, use) => value instanceof Promise ? value.then(use) : use(value);
-  export function resolve(specifier, context, next) {
+const SCHEME = "troupe-source:";
+const MARKER = /[?&]troupe-source$/;
+
+/** Turns an import of `troupe-source:<url>` into a module that exports a {@linkcode ModuleText}. */
+const HOOKS: RegisterHooksOptions = {
+  resolve(specifier, context, next) {
     if (!specifier.startsWith(SCHEME)) return next(specifier, context);
-    return then(next(specifier.slice(SCHEME.length), context), (found) =>
-      ({ ...found, url: found.url + (found.url.includes("?") ? "&" : "?") + "troupe-source" }));
-  }
-  export function load(markedUrl, context, next) {
+    const found = next(specifier.slice(SCHEME.length), context);
+    return { ...found, url: `${found.url}${found.url.includes("?") ? "&" : "?"}troupe-source` };
+  },
+  load(markedUrl, context, next) {
     const url = markedUrl.replace(MARKER, "");
     if (url === markedUrl) return next(url, context);
-    return then(next(url, context), ({ format, source }) => {
-      if (typeof source !== "string") source = new TextDecoder().decode(source ?? undefined);
-      const text = JSON.stringify({ url, format, source });
-      source = "export default { ..." + text + ", resolve: import.meta.resolve };";
-      return { format: "module", source: source + ${
-  JSON.stringify(GENERATED)
-}, shortCircuit: true };
-    });
-  }`);
+    const { format, source: raw } = next(url, context);
+    const source = typeof raw === "string" ? raw : new TextDecoder().decode(raw ?? undefined);
+    const text = JSON.stringify({ url, format, source });
+    return {
+      format: "module",
+      source: `export default { ...${text}, resolve: import.meta.resolve };${GENERATED}`,
+      shortCircuit: true,
+    };
+  },
+};
 
-let hasHookThread = false;
 let linkCount = 0;
 let resolveUrl: ModuleText["resolve"] | undefined;
 /** Node.js keeps a source map only as long as its module. */
@@ -132,8 +125,8 @@ export function importShared(url: string, type?: string): Promise<ModuleExports>
  */
 export async function readForImport(url: string): Promise<ModuleText> {
   try {
-    // Without a loader, `require()` reads what `import` reads. A hook would cost a thread on
-    // Node.js 20, and Deno's sanitizers would report it as a leak.
+    // Without a loader, `require()` reads what `import` reads. Deno's sanitizers would report a
+    // hook as a leak.
     const needsHooks = RUNTIME !== "deno" && mayHaveLoader();
     return await (needsHooks ? readWithHooks(url) : readWithRequire(url));
   } catch (cause) {
@@ -142,15 +135,11 @@ export async function readForImport(url: string): Promise<ModuleText> {
 }
 
 async function readWithHooks(url: string): Promise<ModuleText> {
-  const hooks = registerHooks?.({ ...await importNatively(HOOKS) });
-  if (hooks === undefined && !hasHookThread) {
-    nativeModule.register(HOOKS);
-    hasHookThread = true;
-  }
+  const hooks = nativeModule.registerHooks(HOOKS);
   try {
-    return withoutTypes((await importNatively(`troupe-source:${url}`))["default"] as ModuleText);
+    return withoutTypes((await importNatively(SCHEME + url))["default"] as ModuleText);
   } finally {
-    hooks?.deregister();
+    hooks.deregister();
   }
 }
 
@@ -212,12 +201,11 @@ function createResolver(path: string): ModuleText["resolve"] {
 /** Node.js removes types after the hooks have run. */
 function withoutTypes(text: ModuleText): ModuleText {
   if (!text.format.endsWith("typescript")) return text;
-  const mode = Reflect.get(process.features, "typescript");
   // The function warns that it is experimental, although an import of the file does not.
   const { emitWarning } = process;
   process.emitWarning = () => {};
   try {
-    const source = stripTypeScriptTypes!(text.source, { mode });
+    const source = nativeModule.stripTypeScriptTypes(text.source);
     return { ...text, format: text.format.replace(/-?typescript/, ""), source };
   } finally {
     process.emitWarning = emitWarning;

@@ -48,20 +48,8 @@ type SourceType = "module" | "commonjs";
 /** @throws SyntaxError if the parser does not understand `source` */
 export function parseModule(source: string, sourceType: SourceType): ModuleSyntax {
   const rewriter = new Rewriter(source);
-  rewriter.visit(parseTree(source, sourceType), false, false);
+  rewriter.visit(parse(source, { ecmaVersion: "latest", sourceType }), false, false);
   return rewriter.finish();
-}
-
-/** Also accepts `assert` for the `with` of an import, as Node.js 20 does. */
-function parseTree(source: string, sourceType: SourceType): AnyNode {
-  try {
-    return parse(source, { ecmaVersion: "latest", sourceType });
-  } catch (error) {
-    const { pos } = error as { readonly pos: number };
-    const rest = source.slice(pos);
-    if (!/^assert\s*\{/.test(rest)) throw error;
-    return parseTree(source.slice(0, pos) + rest.replace("assert", "with  "), sourceType);
-  }
 }
 
 /** Collects the imports and exports of one module, and the edits that remove them. */

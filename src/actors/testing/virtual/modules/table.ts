@@ -79,9 +79,7 @@ export class ModuleTable implements ThreadModules {
     text: ModuleText,
   ): (name: unknown, options?: ImportCallOptions) => Promise<unknown> {
     return async (name, options) => {
-      // Node.js 20 also accepts the older name of the attributes.
-      const attributes = options?.with ?? Reflect.get(options ?? {}, "assert");
-      return await this.import(`${name}`, text, attributes?.["type"]);
+      return await this.import(`${name}`, text, options?.with?.["type"]);
     };
   }
 
