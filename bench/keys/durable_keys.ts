@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import process from "node:process";
 import type { ActorContext, ActorSystem, Store } from "../../src/actor.ts";
 import { actor, createSystem, keyed, sqliteStorage, supervisor } from "../../src/actor.ts";
 import { loadDriver } from "../../src/keys/storage/sqlite/driver.ts";
@@ -26,8 +25,7 @@ export const durableKeys: Section = {
       one: () => compareWrites(1, "writes to one key", ">= 1"),
       startup: compareStartup,
     });
-    const driver = process.getBuiltinModule("node:sqlite") ? "node:sqlite" : "libsql";
-    return { rows, notes: [`The driver is ${driver}. Each key has one caller.`] };
+    return { rows, notes: ["The driver is node:sqlite. Each key has one caller."] };
   },
 };
 

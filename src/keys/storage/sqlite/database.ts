@@ -101,7 +101,7 @@ export class Database {
   }
 
   #hasTable(name: string): boolean {
-    const sql = `SELECT 1 FROM ${this.handle.attachment.schema}.sqlite_master WHERE name = ?`;
+    const sql = "SELECT 1 FROM main.sqlite_master WHERE name = ?";
     return Boolean(this.handle.prepare(sql).get(name));
   }
 
@@ -127,13 +127,13 @@ export class Database {
   /** Locks the escaped `name`, and returns whether its previous holder ended without closing. */
   async claim(name: string): Promise<boolean> {
     const { handle } = this;
-    await this.run(() => handle.withoutBlocking(() => findMissingParts(handle.attachment)));
+    await this.run(() => handle.withoutBlocking(() => findMissingParts(handle.connection)));
     const hasRunBefore = handle.file !== "" && isCreatedAfter(this.#lockFile(name), handle.file);
     await this.lock(name);
     await this.run(() => handle.withoutBlocking(() => handle.configure()));
     const wasInterrupted = await this.run(() =>
       handle.commit(() => {
-        prepareTables(handle.attachment);
+        prepareTables(handle.connection);
         const running = handle.prepare("SELECT 1 FROM troupe_running WHERE name = ?").get(name);
         handle.prepare(
           "INSERT INTO troupe_names VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET epoch = epoch + 1",
@@ -162,9 +162,9 @@ export class Database {
 
   /** Locks the escaped `name` until the database is closed. */
   async lock(name: string): Promise<void> {
-    const { file, attachment } = this.handle;
+    const { file, connection } = this.handle;
     if (file === "") return;
-    const lock = new FileLock(attachment.connection, this.#lockFile(name));
+    const lock = new FileLock(connection, this.#lockFile(name));
     try {
       await retryIfBusy(this.#clock, LOCK_TIMEOUT_MS, () => lock.acquire());
       this.#locks.push(lock);

@@ -1,7 +1,6 @@
-// The part of a SQLite driver that troupe uses, and the choice of a driver for a path.
+// The part of a SQLite driver that troupe uses.
 
 import { accessSync, constants, statSync } from "node:fs";
-import { createRequire } from "node:module";
 import { basename, dirname } from "node:path";
 import process from "node:process";
 import type { Clock } from "../../../actors/mod.ts";
@@ -35,62 +34,34 @@ export interface SqliteConnection {
 
 export type SqliteDriver = new (path: string) => SqliteConnection;
 
-/** Returns `node:sqlite` if the runtime has it, and otherwise libsql. */
+/** Loads `node:sqlite` lazily, because few programs need it. */
 export function loadDriver(): SqliteDriver {
-  const builtIn = process.getBuiltinModule("node:sqlite") as
-    | { DatabaseSync?: SqliteDriver }
-    | undefined;
-  if (builtIn?.DatabaseSync !== undefined) return builtIn.DatabaseSync;
-  try {
-    // Bundlers must not follow this import. A CommonJS bundle has no `import.meta.url`.
-    return createRequire(import.meta.url ?? process.argv[1])("libsql");
-  } catch (cause) {
-    throw new Error(
-      "this runtime has no node:sqlite, and libsql could not be loaded. " +
-        "Use Node.js 22.13 or later, or run: npm install libsql",
-      { cause },
-    );
-  }
+  return process.getBuiltinModule("node:sqlite").DatabaseSync;
 }
 
-/** A connection, and the name by which it knows the database. */
-export interface Attachment {
-  readonly connection: SqliteConnection;
-  readonly schema: "main" | "troupe";
-}
-
-export function connect(path: string): Attachment {
+export function connect(path: string): SqliteConnection {
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat?.isDirectory()) throw new Error("the path is a directory. Add a file name.");
   // SQLite would overwrite a file of one byte.
   if (stat?.size === 1) throw new Error("file is not a database");
-  const Driver = loadDriver();
   // SQLite would fall back to reading, and its errors do not say which permission is missing.
   accessSync(dirname(path), constants.W_OK);
   if (stat !== undefined) accessSync(path, constants.R_OK | constants.W_OK);
-  // libsql keeps its main file open until all statements are collected, but detaches a file at once.
-  const schema = "syncUntil" in Driver.prototype ? "troupe" : "main";
-  const connection = new Driver(schema === "main" ? path : ":memory:");
+  const connection = new (loadDriver())(path);
   connection.exec("PRAGMA busy_timeout = 0");
-  if (schema === "troupe") connection.exec(`ATTACH '${path.replaceAll("'", "''")}' AS troupe`);
-  return { connection, schema };
-}
-
-export function disconnect({ connection, schema }: Attachment): void {
-  if (schema === "troupe") attempt(() => connection.exec("DETACH troupe"));
-  connection.close();
+  return connection;
 }
 
 /**
  * Returns the path with symlinks resolved, or the empty string for an in-memory database. Throws if
  * troupe cannot read the connection's rows.
  */
-export function findFile({ connection, schema }: Attachment): string {
+export function findFile(connection: SqliteConnection): string {
   const all = connection.prepare("PRAGMA database_list").all() as Record<string, string>[];
   if (Array.isArray(all[0])) {
     throw new Error("the connection returns rows as arrays. Open it without returnArrays.");
   }
-  return all.find(({ name }) => name === schema)?.["file"] ?? "";
+  return all.find(({ name }) => name === "main")?.["file"] ?? "";
 }
 
 /** Opens `path` with the base class of `model`, or with the default driver if that is a wrapper. */
@@ -100,7 +71,7 @@ export function connectLike(model: SqliteConnection, path: string): SqliteConnec
   return attempt(() => {
     const connection = new (base.constructor as SqliteDriver)(path);
     // A wrapper that ignores the path may share the user's connection, so it is not closed.
-    const file = findFile({ connection, schema: "main" });
+    const file = findFile(connection);
     return basename(file) === basename(path) ? connection : undefined;
   }) ?? new (loadDriver())(path);
 }

@@ -48,7 +48,7 @@ export async function* readSqlitePages(storage: KeyedStorage): AsyncGenerator<St
   const database = await Database.open(source, threadClock(clockStart()), lockAllNames);
   try {
     yield* readTable(database, "state");
-    if (findMissingParts(database.handle.attachment).length > 0) return;
+    if (findMissingParts(database.handle.connection).length > 0) return;
     for (const table of ["entries", "outcomes", "messages"] as const) {
       yield* readTable(database, table);
     }
@@ -82,7 +82,7 @@ function* readTable({ handle }: Database, table: StoredPage["table"]): Generator
 }
 
 async function lockAllNames(database: Database): Promise<Database> {
-  const missing = await database.run(() => findMissingParts(database.handle.attachment));
+  const missing = await database.run(() => findMissingParts(database.handle.connection));
   if (missing.includes("troupe_format")) throw new Error("no keyed() child has used it");
   const names = database.handle.prepare("SELECT name FROM troupe_names").all();
   for (const { name } of names as { name: string }[]) await database.lock(name);

@@ -1,6 +1,6 @@
 // The tables of durable keys. Names, keys, collections, errors and outcome IDs are escaped.
 
-import { type Attachment, attempt } from "./driver.ts";
+import { attempt, type SqliteConnection } from "./driver.ts";
 
 const VERSION = 1;
 
@@ -49,10 +49,10 @@ CREATE TABLE main.troupe_suspicions (
 type Part = keyof typeof PARTS;
 
 /** Returns the parts that do not exist yet. Throws if this release cannot use the database. */
-export function findMissingParts({ connection, schema }: Attachment): Part[] {
+export function findMissingParts(connection: SqliteConnection): Part[] {
   const read = (sql: string): unknown => Object.values(connection.prepare(sql).all()[0] ?? {})[0];
   const missing = (Object.keys(PARTS) as Part[]).filter((part) => {
-    if (!read(`SELECT 1 FROM ${schema}.sqlite_master WHERE name = '${part}'`)) return true;
+    if (!read(`SELECT 1 FROM main.sqlite_master WHERE name = '${part}'`)) return true;
     const version = Number(read(`SELECT version FROM ${part}`));
     if (version === VERSION) return false;
     const subject = part.replace("troupe_", "");
@@ -62,14 +62,14 @@ export function findMissingParts({ connection, schema }: Attachment): Part[] {
   throw new Error("its text encoding is not UTF-8. Use a separate database.");
 }
 
-export function prepareTables({ connection, schema }: Attachment): void {
-  for (const part of findMissingParts({ connection, schema })) {
-    connection.exec(`CREATE TABLE ${schema}.${part} (version INTEGER NOT NULL);
-      INSERT INTO ${part} VALUES (${VERSION}); ${PARTS[part].replaceAll("main.", `${schema}.`)}`);
+export function prepareTables(connection: SqliteConnection): void {
+  for (const part of findMissingParts(connection)) {
+    connection.exec(`CREATE TABLE main.${part} (version INTEGER NOT NULL);
+      INSERT INTO ${part} VALUES (${VERSION}); ${PARTS[part]}`);
   }
   // Statistics from a time when a table was nearly empty would turn its searches into scans.
   attempt(() =>
-    connection.exec(`DELETE FROM ${schema}.sqlite_stat1 WHERE tbl GLOB 'troupe_*';
-      ANALYZE ${schema}.sqlite_master`)
+    connection.exec(`DELETE FROM main.sqlite_stat1 WHERE tbl GLOB 'troupe_*';
+      ANALYZE main.sqlite_master`)
   );
 }
