@@ -91,10 +91,6 @@ const VARIABLES: Readonly<Record<string, string>> = {
   "--part": "BENCH_PART", // for the sections that have parts, such as `replica-faults`
 };
 
-// Node 20 parses these certificates at every start. That time would be added to both sides of each
-// comparison that starts a process, and would hide most of the difference. No benchmark needs them.
-delete process.env["NODE_EXTRA_CA_CERTS"];
-
 await main(process.argv.slice(2));
 
 async function main(args: readonly string[]): Promise<void> {

@@ -187,7 +187,7 @@ test("--verbose lists the results of a shared process by file, and counts only t
 test("the runner fails if a top-level await never settles", { skip: !IS_NODE }, async () => {
   const unsettled = `${RESETS_EXIT_CODE}${PASSES} await new Promise(() => {});`;
   await assertFails([unsettled]);
-  // Node 26 waits for the deadline in this case.
+  // Node waits for the deadline in this case.
   await assertFails([unsettled, PASSES], 5_000);
 });
 

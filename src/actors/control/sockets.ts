@@ -11,7 +11,7 @@ import { codeOf, ConsoleError, NoAnswerError, UsageError } from "./errors.ts";
 
 /**
  * The longest portable socket path. macOS allows 104 bytes including the terminating zero and Linux
- * allows 108. Node 20 silently truncates a longer path.
+ * allows 108.
  */
 const MAX_SOCKET_PATH_BYTES = 103;
 

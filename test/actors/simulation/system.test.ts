@@ -137,7 +137,6 @@ describe("a simulated system", () => {
     const bytes = new ArrayBuffer(64);
     assert.equal(await ref.with({ transfer: [bytes] }).ask.size(bytes), 64);
     assert.equal(bytes.byteLength, 0);
-    // Node 20's clone would move it once more, as an empty one.
     const again = ref.with({ transfer: [bytes] }).ask.size(bytes);
     await assert.rejects(again, NotCloneableError);
     const empty = new ArrayBuffer(0);

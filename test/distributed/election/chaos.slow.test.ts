@@ -65,7 +65,7 @@ describe("the election-only simulator", () => {
 });
 
 /**
- * On Node 20, Node 24 and Deno alike. A change of the protocol or of the draws changes them, and
+ * On Node and Deno alike. A change of the protocol or of the draws changes them, and
  * nothing else may.
  */
 const PINNED: readonly string[] = [

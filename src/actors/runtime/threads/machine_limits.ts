@@ -35,7 +35,7 @@ export function countParallelJobs(): number {
 
 function readMemorySize(): number {
   if (!isPermitted({ name: "sys", kind: "systemMemoryInfo" })) return Infinity;
-  return lowestLimit([totalmem(), process.constrainedMemory?.() ?? 0]);
+  return lowestLimit([totalmem(), process.constrainedMemory()]);
 }
 
 function readFile(path: string): string {
@@ -48,8 +48,8 @@ function readFile(path: string): string {
 }
 
 /**
- * Lowers `machine` to the quotas of the process's cgroups and Slurm job. Node 20 ignores a cgroup's
- * CPU quota, and Slurm can allocate resources without enforcing them.
+ * Lowers `machine` to the quotas of the process's cgroups and Slurm job. The runtime rounds a
+ * cgroup's CPU quota, and Slurm can allocate resources without enforcing them.
  */
 export function applyQuotas(machine: MachineLimits, file: Lookup, variable: Lookup): MachineLimits {
   const cpuQuotas = listCgroups("cpu", file).flatMap((folder) => {
@@ -65,8 +65,7 @@ export function applyQuotas(machine: MachineLimits, file: Lookup, variable: Look
     Number(file(`${folder}/memory.limit_in_bytes`)),
   ]);
   const slurmCores = Number(variable("SLURM_CPUS_PER_TASK") || variable("SLURM_CPUS_ON_NODE"));
-  // Since libuv 1.49, `machine.cores` is at most the quota rounded down. Versions 1.49 and 1.50 also
-  // scale the quota by the cgroup's weight.
+  // On Node, `machine.cores` is at most the quota rounded down.
   const hasQuota = lowestLimit(cpuQuotas) < Infinity;
   const cores = hasQuota ? Math.max(machine.cores, countAllowedCpus(file)) : machine.cores;
   return {
