@@ -8,7 +8,8 @@ const successor: CodeScenario = scenario("kill the tracker, then its successor",
   await c.crash(next.peer, { for: "1s" });
   const { all } = await c.measure.failover();
   c.expect(all, "failover").below("2s");
-  await c.partition.bridge({ who: "tracker", for: "1s" });
+  await c.partition.bridge({ who: "tracker" });
+  await c.sleep("1s");
   await c.heal();
   await c.eventually.agreed({ within: "2s" });
 }, {
