@@ -17,7 +17,7 @@ function disguised(code: string, ...args: string[]) {
   return spawnSync(process.execPath, ["--import", disguise, ...args], { cwd, encoding: "utf8" });
 }
 
-/** Node of that version; one before 20.16 lacks a function. */
+/** Returns code that makes Node report `version`. Node 18 also lacks `getBuiltinModule`. */
 function node(version: string): string {
   const lacks = parseInt(version) < 20 ? "process.getBuiltinModule = undefined;" : "";
   return `Object.defineProperty(process.versions, "node", { value: "${version}" }); ${lacks}`;
@@ -27,19 +27,18 @@ test(
   "the CLI and the imports report the required version on an old Node",
   { skip: ON_DENO },
   () => {
-    const command = disguised(node("18.20.8"), "dist/src/cli/main.js", "--help");
-    assert.equal(command.status, 2);
-    assert.match(
-      command.stderr,
-      /^error: troupe needs Node 20\.19, 22\.12 or later; this is Node 18\.20\.8\n.*nodejs\.org\n$/,
-    );
-    for (const entry of ["mod", "actor", "lab", "testing"]) {
-      const { stderr } = disguised(node("18.20.8"), `dist/src/${entry}.js`);
+    for (const version of ["18.20.8", "24.0.0"]) {
+      const current = RegExp.escape(`; this is Node ${version}`);
+      const command = disguised(node(version), "dist/src/cli/main.js", "--help");
+      assert.equal(command.status, 2);
       assert.match(
-        stderr,
-        /Error: troupe needs Node 20\.19, 22\.12 .*this is Node 18\.20\.8\r?\n/,
-        entry,
+        command.stderr,
+        new RegExp(`^error: troupe needs Node 26 or later${current}\\n.*nodejs\\.org\\n$`),
       );
+      for (const entry of ["mod", "actor", "lab", "testing"]) {
+        const { stderr } = disguised(node(version), `dist/src/${entry}.js`);
+        assert.match(stderr, new RegExp(`Error: troupe needs Node 26 .*${current}\\r?\\n`), entry);
+      }
     }
   },
 );
@@ -52,12 +51,12 @@ test(
     for (const name of ["prepare", "build"]) {
       assert.match(scripts[name], /^node scripts\/build\/old_node/);
     }
-    const versions = ["18.20.8", "20.18.3", "20.19.0", "21.7.3", "22.11.0", "22.12.0", "24.0.0"];
-    const told = versions.filter((version) => {
+    const versions = ["18.20.8", "24.0.0", "25.9.0", "26.0.0", "27.0.0"];
+    const rejected = versions.filter((version) => {
       const { status, stderr } = disguised(node(version), "scripts/build/old_node.mjs");
-      return status === 1 && stderr.includes(`22.12 or later; this is Node ${version}\n`);
+      return status === 1 && stderr.includes(`Node 26 or later; this is Node ${version}\n`);
     });
-    assert.deepEqual(told, ["18.20.8", "20.18.3", "21.7.3", "22.11.0"]);
+    assert.deepEqual(rejected, ["18.20.8", "24.0.0", "25.9.0"]);
   },
 );
 

@@ -57,7 +57,7 @@ function applyDiff(files: ReadonlyMap<string, string>, diff: string): [file: str
 
 /** Removes the parts of a line that differ between runs: numbers, folders and spaces. */
 export function shapeOf(line: string): string {
-  // Since Node 23, the test runner prints an error's name before its message.
+  // Node's test runner prints an error's name before its message.
   return line.replace(/^\s*\w+Error: /, "").replace(/\d+(-\d+)*(-fuzz)?(\.\d+)?/g, "#").replace(
     /\s+/g,
     " ",
