@@ -125,6 +125,16 @@ test("a newer format is rejected", async () => {
   await assert.rejects(tryToOpen(db.path), /format version is 2.*Upgrade troupe/);
 });
 
+test("a new database can be created in a symlinked folder", {
+  skip: process.platform === "win32",
+}, async () => {
+  await using db = await createDatabase();
+  symlinkSync(db.folder, join(db.folder, "link"));
+  await using system = await open(join(db.folder, "link", "new.db"));
+  await system.key("k").set("first");
+  assert.ok(readdirSync(db.folder).includes("new.db"));
+});
+
 test("only one system writes, also through a symlink or without the lock files", {
   skip: process.platform === "win32",
 }, async () => {

@@ -1,7 +1,7 @@
 // The part of a SQLite driver that troupe uses.
 
-import { accessSync, constants, statSync } from "node:fs";
-import { basename, dirname } from "node:path";
+import { accessSync, constants, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import type { Clock } from "../../../actors/mod.ts";
 import { errorMessage } from "../../../actors/util/is_error.ts";
@@ -47,7 +47,11 @@ export function connect(path: string): SqliteConnection {
   // SQLite would fall back to reading, and its errors do not say which permission is missing.
   accessSync(dirname(path), constants.W_OK);
   if (stat !== undefined) accessSync(path, constants.R_OK | constants.W_OK);
-  const connection = new (loadDriver())(path);
+  // Deno's driver rejects a path that contains a symlink.
+  const realPath = attempt(() =>
+    stat === undefined ? join(realpathSync(dirname(path)), basename(path)) : realpathSync(path)
+  );
+  const connection = new (loadDriver())(realPath ?? path);
   connection.exec("PRAGMA busy_timeout = 0");
   return connection;
 }
