@@ -13,6 +13,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { createRequire } from "node:module";
@@ -24,6 +25,8 @@ import { filesUnder, root } from "../files.mjs";
 
 const DENO = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).scripts.deno.split(" ");
 const TOOLS = ["jest@30.5.2", "vitest@5.1.2", "tsx@4.23.18", "@vercel/nft@1.11.36", "next@16.5.3"];
+/** Later versions leave publishing to jsr 0.16, which npm cannot install yet. */
+const PUBLISHING_DENO = "deno@2.9.6";
 const MAX_INSTALLED_MIB = 30;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
@@ -235,7 +238,7 @@ function checkInstallations(tarball) {
 
   // Deno warns about imports that it cannot analyze, and so cannot rewrite. The known cases need no
   // rewriting, because they receive an absolute location or a name from the user's project.
-  const dry = `${DENO.join(" ")} publish --dry-run --allow-dirty 2>&1`;
+  const dry = `npx --yes ${PUBLISHING_DENO} publish --dry-run --allow-dirty 2>&1`;
   const output = run("publish to JSR, dry", ["sh", "-c", dry], root);
   const warned = [...output.matchAll(/^warning\[([^\]]+)\][^]*?-->\s*\S*\/(src\/\S+?\.ts):/gm)]
     .map(([, rule, file]) => `${rule} ${file}`).sort();
@@ -247,7 +250,7 @@ function checkInstallations(tarball) {
   ];
   const knownResolutions = [
     "lab/sweep/deno_scopes",
-    ...Array(2).fill("lab/sweep/runtime_resolvers"),
+    "lab/sweep/runtime_resolvers",
   ];
   const known = [
     ...knownImports.map((file) => `unanalyzable-dynamic-import src/${file}.ts`),
@@ -273,6 +276,19 @@ async function checkTools() {
     rmSync(join(app, "data"), { recursive: true });
     run(`Vitest${note}`, [...vitest, common, "simulation.test"], app, { NODE_OPTIONS });
   }
+  // Vitest transforms the files of a linked package, unlike those of an installed one.
+  const linked = join(work, "linked");
+  cpSync(join(root, "scripts", "package", "project"), linked, { recursive: true });
+  writeFileSync(join(linked, "package.json"), '{ "type": "module" }');
+  mkdirSync(join(linked, "node_modules"));
+  symlinkSync(root, join(linked, "node_modules", "troupe"), "junction");
+  run("Vitest with a linked clone", [
+    ...vitest,
+    "--root",
+    linked,
+    "--testTimeout=60000",
+    "simulation.test",
+  ], app);
 
   const { nodeFileTrace } = createRequire(join(app, "package.json"))("@vercel/nft");
   const { fileList } = await nodeFileTrace([join(app, "app", "route.js")], { base: app });

@@ -1,5 +1,4 @@
 // Runs under Jest and Vitest, which load a test's modules themselves, with and without `--import`.
-import process from "node:process";
 import { fromModule } from "troupe/actor";
 import { everySeed, simulate } from "troupe/testing";
 

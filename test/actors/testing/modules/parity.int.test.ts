@@ -74,6 +74,6 @@ for (const { title, flags, env } of SETUPS) {
       return isRight ? [] : `${NAMES[i]}: ${JSON.stringify(results)}`;
     });
     assert.deepEqual(differences, []);
-    assert.doesNotMatch(stderr, /simulat/);
+    assert.doesNotMatch(stderr, /simulat|node:internal/);
   });
 }

@@ -18,13 +18,6 @@ export const IS_IN_CONTEXT: boolean = vm.runInThisContext("Object") !== Object;
 export const nativeModule: typeof import("node:module") =
   (IS_IN_CONTEXT ? vm.runInThisContext("process") : process).getBuiltinModule("node:module");
 
-/** The runtime's own `import()`, for the same reason. */
-const importNatively: (url: string) => Promise<ModuleExports> = IS_IN_CONTEXT
-  ? vm.runInThisContext("(url) => import(url)", {
-    importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
-  })
-  : (url) => import(url);
-
 /** A module as the runtime would run it. */
 export interface ModuleText {
   readonly url: string;
@@ -82,6 +75,18 @@ const HOOKS: RegisterHooksOptions = {
   },
 };
 
+/** The runtime's own `import()`. Jest and Vitest replace it in the files that they load. */
+const importNatively: (url: string) => Promise<ModuleExports> = RUNTIME === "deno"
+  ? (url) => import(url)
+  : compileImport();
+
+function compileImport(): typeof importNatively {
+  const path = join(process.cwd(), "troupe.cjs");
+  const loader = new nativeModule.Module(path) as Loader;
+  loader._compile(`module.exports = (url) => import(url);${GENERATED}`, path, "commonjs");
+  return loader.exports;
+}
+
 let linkCount = 0;
 let resolveUrl: ModuleText["resolve"] | undefined;
 /** Node.js keeps a source map only as long as its module. */
@@ -104,10 +109,11 @@ export async function link(url: string, type?: string): Promise<void> {
 
 /** Imports `statement` after a module that throws, which prevents its evaluation. */
 async function linkStatement(statement: string): Promise<ModuleExports> {
-  // The number makes the runtime try again after a failure.
-  const source = `import "data:text/javascript,throw 'linked'"; ${statement} // ${++linkCount}`;
+  // The number makes the runtime try again after a failure. Node.js would print a thrown string.
+  const stop = "data:text/javascript,throw { isLinked: true }";
+  const source = `import "${stop}"; ${statement} // ${++linkCount}`;
   return await importNatively(toDataUrl(source)).catch((error) => {
-    if (error !== "linked") throw error;
+    if (error?.isLinked !== true) throw error;
     return {};
   });
 }
