@@ -39,6 +39,7 @@ describe(
       const code = names.map((name) => `import "${name}";`).join("\n");
       const { stderr } = await runInProject(["check", "main.ts"], { "main.ts": code });
       assert.match(stderr, /Check .*main\.ts/);
+      assert.doesNotMatch(stderr, /package\.json/);
     });
 
     it("passes the leak sanitizers, also if one system outlives another", async () => {
