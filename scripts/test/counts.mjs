@@ -48,7 +48,9 @@ export function withoutDenoSummary(output) {
   const counts = { ...none };
   let isComplete = false;
   let indentBefore = 0;
-  const lines = output.split("\n").filter((line) => {
+  // This notice separates the title of a slow test from its result.
+  const notice = /(?<= \.\.\.)(?:'.*' has been running for over \(\w+\)\n)+/g;
+  const lines = output.replace(notice, "").split("\n").filter((line) => {
     if (/^(ok|FAILED) \| \d+ passed/.test(line)) {
       isComplete = true;
       return false;
