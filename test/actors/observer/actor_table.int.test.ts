@@ -138,6 +138,8 @@ test("keyed actors on several threads form one row, and a search lists any key",
 test("the timeout of a call to a named pool counts once", async (t) => {
   const system = await startMeasured(t);
   await createPool(system, stuckModule, undefined, { size: 1, name: "pool" });
+  // A call that times out during the lookup of the name never reaches the pool.
+  await system.registry.via("pool").ask.ping();
   const { ask } = system.registry.via("pool").with({ timeout: 20 });
   for (let n = 0; n < 3; n++) await assert.rejects(ask.wait(), { code: "timeout" });
   const row = await eventually("the timeouts to be counted", async () => {

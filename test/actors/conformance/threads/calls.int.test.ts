@@ -242,6 +242,8 @@ describe("calls", () => {
     const crowded = await asked;
     // A search of the queue would slow down every ask, while a busy machine delays only some.
     assert.ok(crowded < limitMs, `alone ${alone} ms, crowded ${crowded} ms`);
+    // A key's remaining tells would outlive the kill, and make the shutdown reject.
+    await calls(1);
     await Promise.all([system().kill(ref), system().kill(caller)]);
   });
 });
