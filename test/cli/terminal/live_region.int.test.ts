@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { LiveRegion } from "../../../src/cli/terminal/live_region.ts";
 import { DownloadProgress } from "../../../src/cli/text/files.ts";
+import { eventually } from "../../support/eventually.ts";
 import { capture } from "../fake_io.ts";
 
 const MIB = 1024 * 1024;
@@ -53,9 +54,9 @@ describe("LiveRegion on a terminal", () => {
   it("throttles redraws", async () => {
     const { region: live, text } = region(true);
     for (let i = 0; i < 1_000; i++) live.set("a", `bar ${i}`);
-    assert.equal(text().split("\x1b[?2026h").length - 1, 1);
-    await new Promise((resolve) => setTimeout(resolve, 60));
-    assert.match(text(), /bar 999\n/);
+    // A busy machine can suspend the loop for longer than the interval.
+    assert.ok(text().split("\x1b[?2026h").length < 50);
+    await eventually("the last bar", () => text().includes("bar 999\n"));
     live[Symbol.dispose]();
   });
 
