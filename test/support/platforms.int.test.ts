@@ -8,14 +8,11 @@ import { root } from "../root.ts";
 
 const read = (path: string): string => readFileSync(join(root(), path), "utf8");
 
-test("engines and troupe doctor agree on the oldest supported Node versions", () => {
+test("engines and troupe doctor agree on the oldest supported Node version", () => {
   const range: string = JSON.parse(read("package.json")).engines.node;
-  const oldest = [...range.matchAll(/(\d+)\.(\d+)/g)];
-  assert.equal(oldest.length, 2);
-  for (const [, major, minor] of oldest) {
-    assert.equal(checkRuntime({ node: `${major}.${minor}.0` }).state, "ok");
-    assert.equal(checkRuntime({ node: `${major}.${Number(minor) - 1}.9` }).state, "wrong");
-  }
+  const oldest = Number(/^>=(\d+)$/.exec(range)![1]);
+  assert.equal(checkRuntime({ node: `${oldest}.0.0` }).state, "ok");
+  assert.equal(checkRuntime({ node: `${oldest - 1}.9.0` }).state, "wrong");
 });
 
 test("the Pages workflow uploads the folder that npm run site writes", () => {
