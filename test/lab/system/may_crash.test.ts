@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { FuzzCoverage } from "../../../src/cli/lab/fuzz_coverage.ts";
 import { culpritOf, fuzzSchedule, runSchedule } from "../../../src/lab.ts";
 import { reproducesFailure } from "../../../src/lab/shrink/mod.ts";
+import { costly } from "../../support/costly.ts";
 import { parse } from "./support.ts";
 
 const parseRule = (rule: string, rest = "") =>
@@ -20,7 +21,7 @@ async function fuzzRule(rule: string, seeds: number) {
   return { coverage, failures };
 }
 
-test("mayCrash keeps random crashes within what a protocol survives, and counts the rest", async () => {
+costly.test("mayCrash keeps random crashes within what a protocol survives, and counts the rest", async () => {
   assert.ok((await fuzzRule("none", 20)).failures > 0);
   const { coverage, failures } = await fuzzRule("survivable", 20);
   assert.equal(failures, 0);

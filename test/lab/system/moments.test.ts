@@ -9,6 +9,7 @@ import {
   shrink,
   writeYaml,
 } from "../../../src/lab.ts";
+import { costly } from "../../support/costly.ts";
 import { parse, runSystem, verdictsOf } from "./support.ts";
 
 const runBank = (fault: string) => runSystem("./bank.ts", `until: 200ms\nfaults: [${fault}]`);
@@ -23,7 +24,7 @@ async function findLostPayment() {
   assert.fail("no seed failed");
 }
 
-test("fuzzing crashes an actor between two steps, and a scenario file repeats that", async () => {
+costly.test("fuzzing crashes an actor between two steps, and a scenario file repeats that", async () => {
   const { result, schedule } = await findLostPayment();
   assert.equal(verdictsOf(result)["conserved"], "fail");
   const read = await parseScenario(await writeYaml(schedule), { folder: "." });
@@ -32,7 +33,7 @@ test("fuzzing crashes an actor between two steps, and a scenario file repeats th
   assert.equal(verdictsOf(again)["conserved"], "fail");
 });
 
-test("shrink() keeps the moment that a failure needs", async () => {
+costly.test("shrink() keeps the moment that a failure needs", async () => {
   const { result, schedule } = await findLostPayment();
   const { seed } = result;
   const budget = { runs: 30, ms: Infinity };
@@ -41,7 +42,7 @@ test("shrink() keeps the moment that a failure needs", async () => {
   assert.match(await writeYaml(small.schedule), /before: "?(teller|ledger): /);
 });
 
-test("shrink() removes needless moments, even if it runs out of time", async () => {
+costly.test("shrink() removes needless moments, even if it runs out of time", async () => {
   const faults = `faults:
   - { at: 100ms, do: partition, groups: [[primary], [follower]], for: 200ms, before: "primary: ask write" }
   - { at: 280ms, do: crash, who: primary, for: 50ms }
