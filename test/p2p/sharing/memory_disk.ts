@@ -8,7 +8,8 @@ import type {
   Random,
 } from "../../../src/actors/mod.ts";
 import { DiskError } from "../../../src/actors/mod.ts";
-import type { DiskFormat, Inode } from "../../../src/actors/simulation/disk/disk_model.ts";
+import type { Inode } from "../../../src/actors/simulation/disk/changes.ts";
+import type { DiskFormat } from "../../../src/actors/simulation/disk/disk_model.ts";
 import { DiskModel, statOf } from "../../../src/actors/simulation/disk/disk_model.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
 import { TEST_DISK } from "../../support/disk_format.ts";

@@ -3,7 +3,8 @@
 import { type Disk, DiskError, type DiskFile, type OpenMode } from "../../mod.ts";
 import type { DiskAccess } from "../../cell/intercept.ts";
 import { DEFAULT_READ_LIMIT_BYTES } from "../../disk.ts";
-import { DiskModel, type Inode, statOf } from "./disk_model.ts";
+import { type Inode, isWithin } from "./changes.ts";
+import { DiskModel, statOf } from "./disk_model.ts";
 import { sharedCopy } from "./shared_blocks.ts";
 import type { DiskRules } from "./disk_rules.ts";
 import type { SimulatedDisk } from "./simulated_disk.ts";
@@ -14,6 +15,8 @@ type Schedule = (time: number, description: string, fn: () => void) => void;
 export interface DiskUser {
   readonly now: () => number;
   readonly later: Schedule;
+  /** The name of the user's thread. Test code has none. */
+  readonly thread?: string;
   /** Returns whether the user's thread has exited. Default: it never does. */
   readonly hasExited?: () => boolean;
   /** Called when an operation fails, to record the failure in the trace. */
@@ -41,7 +44,11 @@ export class DiskView implements Disk {
     path: string,
     work: (model: DiskModel) => T,
   ): Promise<T> {
-    return this.#disk.begin(this.#user, access, operation, path, () => work(this.#disk.at(path)));
+    return this.#disk.begin(this.#user, access, operation, path, () => work(this.#at(path)));
+  }
+
+  #at(path: string): DiskModel {
+    return this.#disk.at(path, this.#user.thread);
   }
 
   open(path: string, mode: OpenMode): Promise<DiskFile> {
@@ -102,7 +109,7 @@ export class DiskView implements Disk {
   /** @param noOverwrite whether an existing entry at `to` is an error */
   #move(model: DiskModel, from: string, to: string, noOverwrite: boolean): void {
     // An actor's private files and the shared folders count as separate file systems.
-    if (this.#disk.at(from) !== this.#disk.at(to)) throw new DiskError("EXDEV", "rename", to);
+    if (this.#at(from) !== this.#at(to)) throw new DiskError("EXDEV", "rename", to);
     model.move(from, to, noOverwrite);
   }
 
@@ -148,7 +155,7 @@ export class DiskView implements Disk {
     const { now, later } = this.#user;
     const top = model.storedPath(path);
     const notify = (changed: string): void => {
-      if (changed === top || changed.startsWith(top === "/" ? top : `${top}/`)) {
+      if (isWithin(changed, top)) {
         later(now(), `disk change below ${path}`, () => signal.aborted || onChange(changed));
       }
     };
@@ -185,7 +192,11 @@ class SimulatedOpenFile implements DiskFile {
     if (!this.#open || (access !== "looks" && this.#mode === "read")) {
       return Promise.reject(new DiskError("EBADF", operation, path));
     }
-    return this.#disk.begin(this.#user, access, operation, path, () => work(this.#disk.at(path)));
+    return this.#disk.begin(this.#user, access, operation, path, () => {
+      const model = this.#disk.at(path, this.#user.thread);
+      model.accessContents(this.#inode);
+      return work(model);
+    });
   }
 
   read(into: Uint8Array, position: number): Promise<number> {
