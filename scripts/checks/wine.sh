@@ -5,8 +5,9 @@
 #   scripts/checks/wine.sh test [ARG...]    the default test tier; arguments go to scripts/test.mjs
 #   scripts/checks/wine.sh node [ARG...]    node.exe with these arguments
 #
-# Requires x86-64 Debian and micromamba. Node comes from conda-forge. If Wine is missing, the script
-# installs it with apt-get, which requires root.
+# Requires x86-64 Debian 13, which has Wine 10, and micromamba. If Wine is missing, the script
+# installs it with apt-get, which requires root. Node comes from conda-forge, unless the directory
+# TROUPE_WINE_DIR already contains node/node.exe.
 #
 # Node and the Wine prefix take about 800 MB in a temporary directory. Set TROUPE_WINE_DIR to a
 # directory outside the checkout to keep them between runs.
@@ -53,6 +54,8 @@ start_wine() {
     # Node refuses to start on Windows 7, which is Wine's default.
     "$wine" reg add 'HKCU\Software\Wine' /v Version /d win10 /f
   } </dev/null >>"$scratch/wine.log" 2>&1 || fail "Wine did not start: $(cat "$scratch/wine.log")"
+  node_exe --eval 0 ||
+    fail "Node does not start under $("$wine" --version). Node 26 needs the Wine 10 of Debian 13."
 }
 
 clean_up() {
