@@ -65,6 +65,20 @@ test("a simulated thread gets the export conditions of the process", {
   assert.equal((await runMain(dir, ["--conditions=test"])).stdout, "test\n");
 });
 
+test("troupe/testing loads although the working directory was deleted", {
+  skip: ON_DENO && "it needs a working directory",
+}, async () => {
+  await using dir = await createProject({
+    "main.mjs": `import fs from "node:fs";
+process.chdir(fs.mkdtempSync("deleted"));
+fs.rmdirSync(fs.realpathSync.native("."));
+await import("./imports.mjs");
+console.log("loaded");`,
+    "imports.mjs": IMPORTS,
+  });
+  assert.equal((await runMain(dir)).stdout, "loaded\n");
+});
+
 test("a module without a local file is shared, with a warning", async () => {
   await using dir = await createProject({
     "main.mjs": createMain(),

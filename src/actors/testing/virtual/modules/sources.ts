@@ -81,7 +81,8 @@ const importNatively: (url: string) => Promise<ModuleExports> = RUNTIME === "den
   : compileImport();
 
 function compileImport(): typeof importNatively {
-  const path = join(process.cwd(), "troupe.cjs");
+  // Only absolute URLs are imported, so any path will do. The working directory may not exist.
+  const path = `${process.execPath}.cjs`;
   const loader = new nativeModule.Module(path) as Loader;
   loader._compile(`module.exports = (url) => import(url);${GENERATED}`, path, "commonjs");
   return loader.exports;
