@@ -4,8 +4,10 @@ import process from "node:process";
 import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 import { ENVIRONMENT, type Fn, REAL_CALLER, wrapFunction } from "./patch.ts";
 
+/** A connection that a real call has opened can outlive its world, and then belongs to the test. */
 function currentThread(): SimulatedEnvironment | undefined {
-  return ENVIRONMENT.getStore() ?? REAL_CALLER.getStore();
+  const caller = REAL_CALLER.getStore();
+  return ENVIRONMENT.getStore() ?? (caller?.isWorldClosed() ? undefined : caller);
 }
 
 function wrapExit(real: Fn): Fn {

@@ -79,6 +79,20 @@ console.log("loaded");`,
   assert.equal((await runMain(dir)).stdout, "loaded\n");
 });
 
+test("process.exit() in a callback that ctx.real() left behind works after the world has closed", async () => {
+  await using dir = await createProject({
+    "main.mjs": `${IMPORTS}
+const { promise, resolve } = Promise.withResolvers();
+const world = await simulate({ seed: 1 });
+const listen = () => void promise.then(() => process.exit(3));
+const ref = await world.spawn(actor((ctx) => ({ run: () => ctx.real(listen) })));
+await ref.ask.run();
+await world.close();
+resolve();`,
+  });
+  await assert.rejects(runMain(dir), { code: 3 });
+});
+
 test("a module without a local file is shared, with a warning", async () => {
   await using dir = await createProject({
     "main.mjs": createMain(),
