@@ -115,6 +115,17 @@ test("random functions follow the seed, with the same values on every runtime", 
   assert.match(String(one[6]), /^0,0,\d+,\d+,\d+,0$/);
 });
 
+test("randomUUIDv7() follows the seed and the virtual time", {
+  skip: !("randomUUIDv7" in nodeCrypto) && "the runtime lacks it",
+}, async () => {
+  const draw = (seed: number) => inWorld(seed, () => [nodeCrypto.randomUUIDv7(), `${Date.now()}`]);
+  const [id, now] = await draw(1);
+  assert.match(id!, /^[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+  assert.equal(parseInt(id!.replace("-", ""), 16), Number(now));
+  assert.equal((await draw(1))[0], id);
+  assert.notEqual((await draw(2))[0]!.slice(-12), id!.slice(-12));
+});
+
 test("Date keeps its class behavior inside and outside a world", async () => {
   class Stamp extends Date {}
   const look = () => [

@@ -74,18 +74,19 @@ function withOptionalCallback(
   };
 }
 
+/** Sets the version and variant bits in `bytes`, and returns them as a UUID. */
+function formatUuid(bytes: Buffer, version: number): string {
+  bytes[6] = bytes[6]! & 0x0f | version << 4;
+  bytes[8] = bytes[8]! & 0x3f | 0x80;
+  return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}
+
 const WEB_CRYPTO_REPLACEMENTS: Readonly<Record<string, VirtualImplementation>> = {
   getRandomValues({ environment }, ...args) {
     validate("getRandomValues", args);
     return fillRandom(environment, args[0]);
   },
-  randomUUID({ environment }) {
-    const bytes = fillRandom(environment, Buffer.alloc(16));
-    // Set the UUID version (4) and variant (1) bits.
-    bytes[6] = bytes[6]! & 0x0f | 0x40;
-    bytes[8] = bytes[8]! & 0x3f | 0x80;
-    return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
-  },
+  randomUUID: ({ environment }) => formatUuid(fillRandom(environment, Buffer.alloc(16)), 4),
 };
 
 /** Patches the platform's random functions. Functions that are already patched are skipped. */
@@ -106,6 +107,11 @@ export function patchRandomness(): void {
     randomFill: (call, ...args) =>
       typeof args.at(-1) === "function" ? fillAsync(call, ...args) : call.real(),
     randomFillSync: withOptionalCallback("randomFillSync", fillRandom),
+    randomUUIDv7({ environment }) {
+      const bytes = fillRandom(environment, Buffer.alloc(16));
+      bytes.writeUIntBE(Math.floor(environment.clock.wall()), 0, 6);
+      return formatUuid(bytes, 7);
+    },
     randomInt: withOptionalCallback("randomInt", (environment, one: number, other?: number) => {
       const [min, max] = other === undefined ? [0, one] : [one, other];
       return min + Math.floor(streamsOf(environment).bytes.next() * (max - min));
