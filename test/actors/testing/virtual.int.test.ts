@@ -292,6 +292,24 @@ test("real work takes a virtual time that the seed determines", async () => {
   assert.deepEqual(order, ["quick", `slow ${REAL_YEAR}`]);
 });
 
+test("virtual time waits for argon2(), sign() and verify()", async () => {
+  const { privateKey, publicKey } = nodeCrypto.generateKeyPairSync("ed25519");
+  const message = new Uint8Array(16);
+  const cost = { parallelism: 1, tagLength: 4, memory: 1_024, passes: 1 };
+  await using world = await simulate({ seed: 1, realLatency: constant(2) });
+  const hasArgon2 = "argon2" in nodeCrypto;
+  const took = await inActor(world, async () => {
+    const before = performance.now();
+    const signature = await promisify(nodeCrypto.sign)(null, message, privateKey);
+    assert.ok(await promisify(nodeCrypto.verify)(null, message, publicKey, signature));
+    if (hasArgon2) {
+      await promisify(nodeCrypto.argon2)("argon2id", { message, nonce: message, ...cost });
+    }
+    return Math.round(performance.now() - before);
+  });
+  assert.equal(took, hasArgon2 ? 6 : 4);
+});
+
 test("scrypt() with an invalid argument throws instead of calling back", async () => {
   const hash = () => nodeCrypto.scrypt("password", "salt", -1, () => {});
   await inWorld(1, () => assert.throws(hash, { code: "ERR_OUT_OF_RANGE" }));
