@@ -17,6 +17,7 @@ import { actor, createSystem, fromModule, moduleUrl } from "../../../src/actor.t
 import { RUNTIME } from "../../../src/actors/runtime/mod.ts";
 import type { SeedFailedError, SimulationOptions, TestWorld } from "../../../src/testing.ts";
 import { constant, everySeed, simulate } from "../../../src/testing.ts";
+import { collectGarbage } from "../../support/garbage.ts";
 import type * as Client from "./services/client.ts";
 
 const CLIENT = moduleUrl("./services/client.ts", import.meta.url);
@@ -84,6 +85,15 @@ for (const [name, wait] of Object.entries(WAITS)) {
     assert.deepEqual(took, Array(7).fill(60_000));
   });
 }
+
+test("a timer that was converted to a number does not keep its closed world in memory", async () => {
+  let timer!: WeakRef<object>;
+  await inWorld(1, () => Number((timer = new WeakRef(setInterval(() => {}, 100))).deref()));
+  await inWorld(2, () => {});
+  await promised.setImmediate();
+  collectGarbage();
+  assert.ok(timer.deref() === undefined);
+});
 
 test("nextTick() and setImmediate() take almost no virtual time", async () => {
   const took = await inWorld(1, async () => {

@@ -16,9 +16,9 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 const IMMEDIATE_MS = 0.01;
 /**
  * Virtual timers that were converted to numeric IDs, as browser-style code does. The IDs start far
- * above those of real timers.
+ * above those of real timers. The references are weak, because a world can close with timers pending.
  */
-const timersById = new Map<number, VirtualTimer>();
+const timersById = new Map<number, WeakRef<VirtualTimer>>();
 let lastTimerId = 2 ** 30;
 
 /**
@@ -106,7 +106,7 @@ class VirtualTimer implements Disposable {
   /** Returns the timer's numeric ID, and registers the ID so that `clearTimeout` accepts it. */
   [Symbol.toPrimitive](): number {
     this.#number ??= ++lastTimerId;
-    timersById.set(this.#number, this);
+    timersById.set(this.#number, new WeakRef(this));
     return this.#number;
   }
 
@@ -252,7 +252,7 @@ const PROMISES: Readonly<Record<string, VirtualImplementation>> = {
 function wrapClearTimer(real: Fn): Fn {
   return (timer: unknown) => {
     if (timer instanceof VirtualTimer) return void timer.close();
-    const own = typeof timer === "object" ? undefined : timersById.get(Number(timer));
+    const own = typeof timer === "object" ? undefined : timersById.get(Number(timer))?.deref();
     return own === undefined ? real(timer) : void own.close();
   };
 }
