@@ -135,6 +135,17 @@ test("a new database can be created in a symlinked folder", {
   assert.ok(readdirSync(db.folder).includes("new.db"));
 });
 
+test("a new database can be created through symlinks to a missing file", {
+  skip: process.platform === "win32",
+}, async () => {
+  await using db = await createDatabase();
+  symlinkSync("new.db", join(db.folder, "inner.db"));
+  symlinkSync("inner.db", join(db.folder, "outer.db"));
+  await using system = await open(join(db.folder, "outer.db"));
+  await system.key("k").set("first");
+  assert.ok(readdirSync(db.folder).includes("new.db"));
+});
+
 test("only one system writes, also through a symlink or without the lock files", {
   skip: process.platform === "win32",
 }, async () => {

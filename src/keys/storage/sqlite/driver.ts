@@ -1,7 +1,7 @@
 // The part of a SQLite driver that troupe uses.
 
-import { accessSync, constants, realpathSync, statSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { accessSync, constants, existsSync, readlinkSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, isAbsolute, join, sep } from "node:path";
 import process from "node:process";
 import type { Clock } from "../../../actors/mod.ts";
 import { errorMessage } from "../../../actors/util/is_error.ts";
@@ -48,12 +48,19 @@ export function connect(path: string): SqliteConnection {
   accessSync(dirname(path), constants.W_OK);
   if (stat !== undefined) accessSync(path, constants.R_OK | constants.W_OK);
   // Deno's driver rejects a path that contains a symlink.
-  const realPath = attempt(() =>
-    stat === undefined ? join(realpathSync(dirname(path)), basename(path)) : realpathSync(path)
-  );
-  const connection = new (loadDriver())(realPath ?? path);
+  const connection = new (loadDriver())(attempt(() => resolveSymlinks(path)) ?? path);
   connection.exec("PRAGMA busy_timeout = 0");
   return connection;
+}
+
+/** Like `realpathSync()`, but the file does not have to exist. */
+function resolveSymlinks(path: string): string {
+  if (existsSync(path)) return realpathSync.native(path);
+  const folder = realpathSync.native(dirname(path));
+  const target = attempt(() => readlinkSync(path));
+  if (target === undefined) return join(folder, basename(path));
+  // `resolve()` would cancel a `..` against a symlink that precedes it.
+  return resolveSymlinks(isAbsolute(target) ? target : folder + sep + target);
 }
 
 /**
