@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, child, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
 import { postgresLeases, singleton } from "../../../src/mod.ts";
+import { costly } from "../../support/costly.ts";
 
 const start = actor(() => ({ now: () => Date.now() }));
 const watch = child({ id: "watch", name: "watch", start, placement: "thread" });
@@ -18,7 +19,7 @@ test("a random jump of another thread's clock postpones no alarm of a durable ke
   });
   const storage = sqliteStorage(":memory:");
   const reminders = keyed({ name: "reminder", start: reminder, storage });
-  await everySeed(20, async (world) => {
+  await everySeed(costly.rounds(20), async (world) => {
     const key = world.registry.via(reminders, "ada");
     for (let round = 1; round <= 3; round++) {
       await key.ask.remindAt(await world.registry.via("watch").ask.now() + 10);
@@ -40,7 +41,7 @@ test("a wall clock jumps in a system without durable keys", async () => {
   await assert.rejects(search, /the clock has jumped/);
 });
 
-test("no random jump reaches the store of a singleton, whose clock decides the epochs", async () => {
+costly.test("no random jump reaches the store of a singleton, whose clock decides the epochs", async () => {
   const lease = postgresLeases({ query: () => Promise.reject(new Error("never called")) });
   const root = supervisor({}, [singleton({ name: "cron", start, lease, ttl: 300 })]);
   const jumped = new Set<string>();

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario, runSchedule, writeYaml } from "../../../src/lab.ts";
 import { weakerFaults } from "../../../src/lab/shrink/weaken.ts";
+import { costly } from "../../support/costly.ts";
 import { parse, verdictsOf } from "./support.ts";
 
-test("a crash of a scenario loses or keeps unsynced data as it says", async () => {
+costly.test("a crash of a scenario loses or keeps unsynced data as it says", async () => {
   const fault = 'at: 45ms, before: "ledger: disk rename", do: crash, who: ledger';
   // The rename may or may not complete before the crash.
   for (const [unsynced, expected] of [["lost", ["fail"]], ["kept", ["fail", "pass"]]]) {

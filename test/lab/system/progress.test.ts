@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fuzzSchedule, type RunResult, runSchedule } from "../../../src/lab.ts";
+import { costly } from "../../support/costly.ts";
 import { parse, runSystem, verdictsOf } from "./support.ts";
 
 const run = (text: string) => runSystem("./fragile.ts", `until: 300ms\nquiet: 400ms\n${text}`);
@@ -33,7 +34,7 @@ test("a lost call that times out just before the limit does not fail progress", 
   const fault = "{ at: 285ms, do: partition, groups: [[primary], [clients]] }";
   const text = `until: 300ms\nquiet: 400ms\nparams: { timeout: 400 }\nfaults: [${fault}]`;
   const schedule = await parse(text, "./fragile.ts");
-  for (let seed = 1; seed <= 8; seed++) {
+  for (let seed = 1; seed <= costly.rounds(8); seed++) {
     const result = await runSchedule(schedule, { seed, mode: "sim" });
     assert.notEqual(progressOf(result)!.verdict, "fail", `seed ${seed}`);
   }

@@ -123,7 +123,7 @@ test("parseScenario() imports a module only if it is given a folder", async () =
   await assert.rejects(parseScenario(text, { folder: "." }), /:2:9 .*does not exist/);
 });
 
-test("a run of fuzzSchedule() injects the requested kinds, and its fired faults replay it", async () => {
+costly.test("a run of fuzzSchedule() injects the requested kinds, and its fired faults replay it", async () => {
   const scenario = await parse(LOSES_WRITES);
   const cases = [
     [undefined, ["clock", "crash", "link", "partition", "pause"]],

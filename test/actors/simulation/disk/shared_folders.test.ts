@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { actor, child, supervisor } from "../../../../src/actor.ts";
 import { simulate } from "../../../../src/testing.ts";
+import { costly } from "../../../support/costly.ts";
 
 const clerk = actor(({ disk, store }) => {
   let held;
@@ -104,7 +105,7 @@ describe("a crash in a shared folder", () => {
   });
 
   it("does not disturb the store of another thread", async () => {
-    for (let seed = 1; seed <= 3; seed++) {
+    for (let seed = 1; seed <= costly.rounds(10); seed++) {
       await using clerks = await startClerks(seed);
       const { world, ann, bob, crash } = clerks;
       const counted = bob.count("/tmp/data/bob.json", 30);
