@@ -3,12 +3,6 @@
 import type { EntryKind } from "../../mod.ts";
 import type { FileContents } from "./file_contents.ts";
 
-/**
- * The name of the thread that made a change in a shared folder. It is `undefined` for a private
- * disk and for test code, whose changes any crash of the disk can lose.
- */
-export type Writer = string | undefined;
-
 /** A write or truncation that has not been synced yet. */
 export type UnsyncedChange = { readonly at: number; readonly bytes: Uint8Array } | {
   readonly size: number;
@@ -30,32 +24,20 @@ export interface Inode {
   /** The synced contents, which always survive a crash. */
   durable: FileContents;
   unsynced: UnsyncedChange[];
-  /** The thread that made the unsynced changes. */
-  writer: Writer;
+  /** In a shared folder, how many of the unsynced changes each thread has made or seen. */
+  seen: Map<string, number> | undefined;
 }
 
 /** The creation, removal or rename of a directory entry that has not been synced yet. */
 export interface JournalEntry {
-  readonly writer: Writer;
+  /** Counts the entries of one file system, starting at 1. */
+  readonly serial: number;
   readonly removed: string | undefined;
   readonly added: { readonly path: string; readonly inode: Inode } | undefined;
 }
 
-/** Returns whether both are known threads, and differ. */
-export function areDifferentThreads(first: Writer, second: Writer): boolean {
-  return first !== undefined && second !== undefined && first !== second;
-}
-
-/** Returns whether `entry` changes `path`, a folder above it, or anything below it. */
-export function concernsPath({ removed, added }: JournalEntry, path: string): boolean {
-  return [removed, added?.path].some((changed) =>
-    changed !== undefined && (isWithin(changed, path) || isWithin(path, changed))
-  );
-}
-
-/** Returns whether `path` is `folder` or lies below it. */
-export function isWithin(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(folder === "/" ? folder : `${folder}/`);
+export function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf("/"))) || "/";
 }
 
 /** Returns nothing, all of `change` or its first bytes, given random numbers from 0 to 1. */

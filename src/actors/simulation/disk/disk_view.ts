@@ -3,7 +3,7 @@
 import { type Disk, DiskError, type DiskFile, type OpenMode } from "../../mod.ts";
 import type { DiskAccess } from "../../cell/intercept.ts";
 import { DEFAULT_READ_LIMIT_BYTES } from "../../disk.ts";
-import { type Inode, isWithin } from "./changes.ts";
+import type { Inode } from "./changes.ts";
 import { DiskModel, statOf } from "./disk_model.ts";
 import { sharedCopy } from "./shared_blocks.ts";
 import type { DiskRules } from "./disk_rules.ts";
@@ -155,7 +155,7 @@ export class DiskView implements Disk {
     const { now, later } = this.#user;
     const top = model.storedPath(path);
     const notify = (changed: string): void => {
-      if (isWithin(changed, top)) {
+      if (changed === top || changed.startsWith(top === "/" ? top : `${top}/`)) {
         later(now(), `disk change below ${path}`, () => signal.aborted || onChange(changed));
       }
     };

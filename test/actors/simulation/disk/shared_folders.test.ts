@@ -13,6 +13,7 @@ const clerk = actor(({ disk, store }) => {
       await using file = await disk.open(path, "create");
       await file.write(Uint8Array.of(7), 0);
     },
+    removeDirectory: (path) => disk.removeDirectory(path),
     get: (path) => disk.readFile(path).then((bytes) => [...bytes], ({ code }) => code),
     list: async (path) => (await disk.list(path)).map(({ name }) => name),
     rename: (from, to) => disk.rename(from, to),
@@ -32,12 +33,12 @@ const clerk = actor(({ disk, store }) => {
   };
 });
 
-async function startClerks(seed = 1) {
+async function startClerks(options = {}) {
   const root = supervisor(
     { intensity: 100 },
     ["ann", "bob"].map((name) => child({ id: name, name, start: clerk, placement: "thread" })),
   );
-  const world = await simulate({ seed, root, onCrash: false });
+  const world = await simulate({ seed: 1, root, onCrash: false, ...options });
   return {
     world,
     ann: world.registry.via("ann").ask,
@@ -62,13 +63,62 @@ describe("a crash in a shared folder", () => {
     assert.equal(await bob.get("/tmp/desk/bob/second"), "ENOENT");
   });
 
-  it("keeps a folder that another thread has used", async () => {
+  it("keeps a folder that another thread has used, but not the files that it has not", async () => {
+    await using clerks = await startClerks();
+    const { world, ann, bob, crash } = clerks;
+    await world.world.disk("ann").direct.makeDirectory("/tmp/office");
+    await ann.put("/tmp/office/desk/ann");
+    await bob.put("/tmp/office/desk/bob");
+    await bob.list("/tmp");
+    await crash("ann");
+    assert.deepEqual(await bob.list("/tmp/office"), ["desk"]);
+    assert.deepEqual(await bob.list("/tmp/office/desk"), ["bob"]);
+  });
+
+  it("loses a file once every thread that has seen it has crashed, or the disk has", async () => {
+    await using clerks = await startClerks();
+    const { world, ann, bob, crash } = clerks;
+    await ann.put("/tmp/desk/note");
+    await bob.get("/tmp/desk/note");
+    await crash("ann");
+    await crash("bob");
+    assert.equal(await bob.get("/tmp/desk/note"), "ENOENT");
+
+    await ann.put("/tmp/desk/note");
+    await bob.get("/tmp/desk/note");
+    world.world.disk("ann").crash({ unsynced: "lost" });
+    assert.equal(await bob.get("/tmp/desk/note"), "ENOENT");
+  });
+
+  it("loses the writes that follow those that another thread has read", async () => {
     await using clerks = await startClerks();
     const { ann, bob, crash } = clerks;
-    await ann.put("/tmp/desk/ann");
-    await bob.put("/tmp/desk/bob");
+    await ann.put("/tmp/desk/log");
+    await ann.hold("/tmp/desk/log");
+    await bob.get("/tmp/desk/log");
+    await ann.writeHeld(8);
     await crash("ann");
-    assert.ok((await bob.list("/tmp/desk")).includes("bob"));
+    assert.deepEqual(await bob.get("/tmp/desk/log"), [7]);
+  });
+
+  it("restores no file in a folder that another thread has removed", async () => {
+    await using clerks = await startClerks();
+    const { world, ann, bob, crash } = clerks;
+    world.world.disk("ann").put("/tmp/desk/note", Uint8Array.of(7));
+    await ann.remove("/tmp/desk/note");
+    await bob.removeDirectory("/tmp/desk");
+    await crash("ann");
+    assert.deepEqual(world.world.disk("ann").files(), []);
+  });
+
+  it("restores no file whose name another thread has reused in another case", async () => {
+    await using clerks = await startClerks({ disk: { ignoresCase: true } });
+    const { world, ann, bob, crash } = clerks;
+    world.world.disk("ann").put("/tmp/desk/LOCK", Uint8Array.of(7));
+    await ann.remove("/tmp/desk/LOCK");
+    await bob.put("/tmp/desk/lock");
+    await crash("ann");
+    assert.deepEqual(await bob.list("/tmp/desk"), ["lock"]);
   });
 
   it("keeps what another thread has read, listed or found missing", async () => {
@@ -106,7 +156,7 @@ describe("a crash in a shared folder", () => {
 
   it("does not disturb the store of another thread", async () => {
     for (let seed = 1; seed <= costly.rounds(10); seed++) {
-      await using clerks = await startClerks(seed);
+      await using clerks = await startClerks({ seed });
       const { world, ann, bob, crash } = clerks;
       const counted = bob.count("/tmp/data/bob.json", 30);
       for (let round = 1; round <= 3; round++) {
