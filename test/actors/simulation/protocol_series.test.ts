@@ -45,9 +45,8 @@ function listFaults(draw: typeof drawEpisodes, kinds: readonly RandomFaultKind[]
 }
 
 test("episodes use only the allowed kinds, targets and durations", () => {
-  for (
-    const kinds of [["delay", "loss"], ["crash", "delay", "pause"], ["crash", "partition"]] as const
-  ) {
+  const sets = [["delay"], ["delay", "loss"], ["crash", "delay", "pause"], ["crash", "partition"]];
+  for (const kinds of sets) {
     const faults = listFaults(drawEpisodes, kinds);
     assert.deepEqual([...new Set(faults.map((fault) => fault.do))].sort(), kinds);
     assert.ok(faults.every((fault) => fault.do !== "crash" || fault.who !== "s2"));
