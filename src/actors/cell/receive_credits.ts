@@ -118,9 +118,12 @@ export class ReceiveCredits {
 
   /** Drops the unanswered polls of an actor that has exited, and returns the polling nodes. */
   close(): NodeId[] {
-    const waiting = this.#sources.filter(({ wanted }) => wanted);
-    for (const source of waiting) source.wanted = false;
-    return waiting.map(({ node }) => node);
+    const nodes: NodeId[] = [];
+    for (const source of this.#sources) {
+      if (source.wanted) nodes.push(source.node);
+      source.wanted = false;
+    }
+    return nodes;
   }
 
   /** Discards the state for `node`, which has exited. */
