@@ -84,9 +84,10 @@ export class ActorTimers {
     });
   }
 
-  /** Cancels all timers, and rejects pending sleeps with the error `why`. */
-  clear(why: Error): void {
-    for (const end of this.#sleeping) end(why);
+  /** Cancels all timers, and rejects pending sleeps. An error costs a stack trace. */
+  clear(createError: () => Error): void {
+    let why: Error | undefined;
+    for (const end of this.#sleeping) end(why ??= createError());
     this.#sleeping.clear();
     for (const timer of this.#running.keys()) timer[Symbol.dispose]();
   }
