@@ -42,6 +42,8 @@ export interface CreditSource {
 
 /** Sends an actor's credit grants. A callback would take about 100 more bytes in each actor. */
 export interface CreditGranter {
+  /** The node on which the actor runs. */
+  readonly node: NodeId;
   grant(source: CreditSource, window: number): void;
 }
 
