@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildSteps } from "../../../src/web/page/history/steps.ts";
+import { describeQuorum } from "../../../src/web/page/history/state_caption.ts";
+import { listActiveFaults } from "../../../src/web/page/history/active_faults.ts";
+import { buildSteps, describePaused } from "../../../src/web/page/history/steps.ts";
 import { costly } from "../../support/costly.ts";
 import { assertCaptionsHold, formatStep, simulate } from "./caption_claims.ts";
 
@@ -62,4 +64,36 @@ costly.test("notes that spell out a peer name are shown only for the scenario's 
   const scenario = "notes: [{ at: 1ms, say: Watch peer-1. }]\nuntil: 10ms\nruns: { seed: 7 }";
   assert.equal(await narrate(scenario, "7"), "Watch peer-1.");
   assert.equal(await narrate(scenario, "1"), "");
+});
+
+costly.test("a paused picture does not report a win that has yet to happen", async () => {
+  const text = "scenario: x\nfaults: [{ at: 50ms, do: crash, who: tracker }]\nuntil: 400ms";
+  const run = await simulate({ text, seed: "1" });
+  const step = buildSteps(run).find((step) => /wins epoch/.test(formatStep(step)))!;
+  assert.match(describePaused(run.history, step, step.from).headline, /^Next: /);
+  assert.equal(describePaused(run.history, step, step.t), step);
+});
+
+costly.test("the page names full disks as the reason why no election can succeed", async () => {
+  const text = `scenario: x
+cluster: { peers: 3 }
+faults:
+  - { at: 10ms, do: disk, who: all, fault: full, for: 900ms }
+  - { at: 10ms, do: disk, who: peer-1, fault: slow, by: 1ms }
+  - { at: 20ms, do: resign, who: tracker }
+until: 3s`;
+  const run = await simulate({ text, seed: "1" });
+  assert.match(describeQuorum(run, 900), /can get at most [01]\. peer-.* cannot write a vote/);
+  assert.equal(describeQuorum(run, 2_900), "A candidate needs 2 of 3 votes.");
+  const labels = listActiveFaults(run.history, 900).map(({ label }) => label);
+  assert.deepEqual(labels, ["full disk", "slow disk"]);
+});
+
+test("playback stops at a caption for a message that the user drops", async () => {
+  const fault =
+    "{ at: 5ms, do: link, who: peer-1, to: peer-2, block: true, for: 0.25ms, id: hand-1 }";
+  const run = await simulate({ text: `scenario: x\nfaults: [${fault}]\nuntil: 20ms`, seed: "1" });
+  assert.deepEqual(buildSteps(run).filter(({ waits }) => waits).map(formatStep), [
+    "A message is dropped. peer-1 sent it to peer-2.",
+  ]);
 });

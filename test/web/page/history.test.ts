@@ -7,6 +7,7 @@ import { renderVotesSection } from "../../../src/lab/report/cluster_run.ts";
 import { digestRun } from "../../../src/lab/report/trace_digest.ts";
 import { describeCauses } from "../../../src/web/page/history/causes.ts";
 import { RunHistory } from "../../../src/web/page/history/history.ts";
+import { narrate } from "../../../src/p2p/cluster/events/narrate.ts";
 import { limitTraceLines } from "../../../src/web/page/report/report_page.ts";
 import { Pace } from "../../../src/web/page/history/pace.ts";
 
@@ -214,4 +215,12 @@ until: 1s
     [1, 2].map((peer) => history.at(peer, 900)!).map(({ role, isStopped }) => [role, isStopped]),
     [["down", true], ["down", undefined]],
   );
+});
+
+test("events name a voter that has lost its disk by its peer", () => {
+  const voter = "peer-2#myn8o46a";
+  const data = { peer: "peer-1", candidate: voter, to: voter, tally: [voter], missing: [voter] };
+  for (const kind of ["grant", "cede", "win", "voters_missing"]) {
+    assert.match(narrate({ kind: `election.${kind}`, data })!.text, /peer-2(?!#)/);
+  }
 });

@@ -68,10 +68,25 @@ describe("the trace of a running cluster", () => {
     ]);
     assert.deepEqual(listEndedDownloads(lines).map(({ name, outcome }) => [name, outcome]), [
       ["interrupted", "interrupted: peer-2 exited"],
-      ["bad", "failed: disk_failed"],
+      ["bad", "failed: it could not be written to disk"],
       ["stopped", "stopped"],
       ["twin", "done, from here"],
       ["done", "done, from peer-3"],
+    ]);
+  });
+
+  it("replaces the outcome of a download with that of a later request that has no event", () => {
+    const failed = (t: number, code: string) => {
+      const data = { fileId: "f", name: "a.txt", error: { code } };
+      return { v: 1, seq: t, t, kind: "download.failed", peer: "peer-1", data } as const;
+    };
+    const outcomes = (...lines: ReturnType<typeof failed>[]) =>
+      listEndedDownloads(lines).map(({ outcome }) => outcome);
+    assert.deepEqual(outcomes(failed(5, "disk_failed"), failed(5, "no_tracker")), [
+      "failed: no tracker responded",
+    ]);
+    assert.deepEqual(outcomes(failed(9, "odd"), failed(5, "no_tracker")), [
+      "failed: see the log of peer-1",
     ]);
   });
 

@@ -4,8 +4,8 @@ import { parseScenario } from "../../../src/lab.ts";
 import { FAULT_OFFERS, HEAL } from "../../../src/web/page/fault_offers.ts";
 import { listActiveFaults } from "../../../src/web/page/history/active_faults.ts";
 import { RunHistory } from "../../../src/web/page/history/history.ts";
-import { simulateOpening } from "../../../src/web/page/opening.ts";
-import { withFault, withoutFault, withSeed } from "../../../src/web/page/scenario_text.ts";
+import { parseRunSpec, simulateOpening } from "../../../src/web/page/opening.ts";
+import { exportRun, withFault, withoutFault } from "../../../src/web/page/scenario_text.ts";
 import { costly } from "../../support/costly.ts";
 
 test("withFault() appends a fault and preserves the scenario's comments and formatting", async () => {
@@ -48,8 +48,42 @@ costly.test("every fault button of the web UI produces a valid scenario fault", 
   assert.deepEqual(warnings, []);
 });
 
-test("withSeed() only adds the seed to the author's text", async () => {
-  const text = "scenario: s\nnotes: [{at: 1ms,   say: peer-2 leads}]\n";
+const LESSON = `scenario: s
+without:
+  rule: leases
+  cluster: { mutant: endless-lease }
+  fails: single-server
+  notes: [{ at: &soon 1ms, say: peer-3 leads. }]
+notes: [{ at: *soon, say: "{tracker} leads." }]
+`;
+
+/** Opens an exported file as `troupe play` does. */
+async function reopen(text: string) {
+  const { runs, without } = await parseScenario(text);
+  return await parseRunSpec({ text, seed: String(runs.seed ?? 1), without: without !== undefined });
+}
+
+test("exportRun() opens the variant that was played, and keeps the other as a comment", async () => {
+  assert.equal(exportRun({ text: LESSON, seed: "1", without: true }), LESSON);
+  const text = exportRun({ text: LESSON, seed: "1", without: false });
+  const played = await parseRunSpec({ text: LESSON, seed: "1", without: false });
+  assert.deepEqual((await reopen(text)).schedule, played.schedule);
+  assert.match(text, /^# +rule: leases$/m);
+});
+
+test("exportRun() does not pass off the captions of one seed as those of another", async () => {
+  const own = "scenario: s\nnotes: [{ at: 1ms, say: peer-2 times out first. }]\n";
+  for (const [text, without] of [[own, false], [LESSON, true], [LESSON, false]] as const) {
+    const spec = { text, seed: "3", without };
+    const exported = exportRun(spec);
+    assert.deepEqual((await reopen(exported)).run.notes, (await parseRunSpec(spec)).run.notes);
+    assert.match(exported, /^#.*say: peer-\d/m);
+  }
+});
+
+test("exportRun() only adds the seed to the author's text", async () => {
+  const withSeed = (text: string, seed: string) => exportRun({ text, seed });
+  const text = "scenario: s\nnotes: [{at: 1ms,   say: a peer leads}]\n";
   assert.equal(withSeed(text, "1"), text);
   assert.equal(withSeed(text, "4"), `${text}runs: { seed: 4 }\n`);
   assert.equal(withSeed(`${text}runs: {seed: 12} # mine`, "4"), `${text}runs: {seed: 4} # mine`);

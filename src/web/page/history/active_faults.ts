@@ -16,19 +16,13 @@ export interface ActiveFault {
   readonly blocked: readonly Link[];
 }
 
-/** A running cluster reports one network fault in parts, within this many milliseconds. */
-const MAX_PART_GAP_MS = 50;
+/** The parameters of a `disk` fault, which read as adjectives. */
+const DISK_STATES = ["full", "failing", "stalled", "slow"];
 
 export function listActiveFaults(history: RunHistory, t: number): ActiveFault[] {
-  const groups: FaultPeriod[][] = [];
-  const active = history.faults.at(t);
-  for (const fault of active) {
-    const last = groups.at(-1)?.at(-1);
-    if (fault.verb === "link" && fault.to - fault.from <= SINGLE_MESSAGE_FAULT_MS) continue;
-    if (last !== undefined && isNextPart(last, fault)) groups.at(-1)!.push(fault);
-    else groups.push([fault]);
-  }
-  const faults = groups.map((parts): ActiveFault => {
+  const active = history.faults.at(t)
+    .filter(({ verb, from, to }) => verb !== "link" || to - from > SINGLE_MESSAGE_FAULT_MS);
+  const faults = [...Map.groupBy(active, identifyWhole).values()].map((parts): ActiveFault => {
     const { verb, details, peers } = parts[0]!;
     const links = parts.flatMap(({ links }) => links);
     return {
@@ -53,15 +47,20 @@ export function listActiveFaults(history: RunHistory, t: number): ActiveFault[] 
   ];
 }
 
-/** Only a running cluster numbers its faults, so the faults of a scenario never match. */
-function isNextPart(last: FaultPeriod, next: FaultPeriod): boolean {
-  return last.verb === "link" && Number(next.id) === Number(last.id) + 1 &&
-    next.from - last.from <= MAX_PART_GAP_MS && nameFault(next) === nameFault(last);
+/**
+ * Returns a key that the parts of one fault share. Another machine does not say which of its link
+ * faults belong together, so those of one kind are listed and ended as one.
+ */
+function identifyWhole(fault: FaultPeriod): unknown {
+  const { batch, by } = fault.details;
+  return batch ?? (by !== undefined && fault.verb === "link" ? `${by} ${nameFault(fault)}` : fault);
 }
 
 function nameFault({ verb, details }: FaultPeriod): string {
   if (isBlocking(verb, details)) return "cut off";
   if (verb === "link") return details["loss"] ? "lossy links" : "link fault";
+  const diskStates = DISK_STATES.filter((state) => details[state]);
+  if (verb === "disk" && diskStates.length > 0) return `${diskStates.join(", ")} disk`;
   return verb === "registry" ? "registry down" : FAULT_ROWS[verb as FaultVerb]?.label ?? "down";
 }
 

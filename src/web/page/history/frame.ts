@@ -195,13 +195,14 @@ export function partitionAt(history: RunHistory, t: number): Pick<Frame, "sides"
   return { sides: sides.sort((a, b) => b.peers.length - a.peers.length), blocked: [] };
 }
 
-/** Whether `peer` is running, not paused and not a learner at time `t`. */
+/** Whether `peer` is running, not paused, not a learner and able to store a vote at time `t`. */
 function canVote(history: RunHistory, peer: number, t: number): boolean {
   const role = history.at(peer, t)?.role ?? "down";
-  return role !== "down" && role !== "learner" && !isPausedAt(history, peer, t);
+  return role !== "down" && role !== "learner" && !isPausedAt(history, peer, t) &&
+    !history.cannotWriteVotes(peer, t);
 }
 
-/** Returns the most votes that a candidate could get at `t`, given crashes, pauses and partitions. */
+/** Returns the most votes that a candidate could get at `t`, given the faults at that time. */
 export function countAvailableVotes(history: RunHistory, t: number): number {
   const { sides } = partitionAt(history, t);
   return sides.length > 0

@@ -50,7 +50,7 @@ function findQuorumOutages(run: IndexedRun): Span[] {
   const { history } = run;
   const outages: { from: number; to: number }[] = [];
   for (const { kind, t } of history.majorEvents) {
-    if (t < 0 || !/^(peer|lab)\./.test(kind)) continue;
+    if (t < 0 || !/^(peer\.|lab\.|election\.disk)/.test(kind)) continue;
     const isLost = isQuorumLost(run, t);
     const open = outages.at(-1)?.to === Infinity ? outages.at(-1) : undefined;
     if (isLost && open === undefined) outages.push({ from: t, to: Infinity });

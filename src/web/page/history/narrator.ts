@@ -5,7 +5,7 @@ import { FAULT_ROWS, type FaultVerb } from "../../../p2p/cluster/faults/fault_ta
 import type { TraceLine } from "../../../lab/run/mod.ts";
 import { MANUAL_FAULT_PREFIX } from "../source.ts";
 import { indexAfter, TICK_MS } from "./by_time.ts";
-import type { FaultPeriod } from "./faults.ts";
+import { type FaultPeriod, SINGLE_MESSAGE_FAULT_MS } from "./faults.ts";
 import type { RunHistory } from "./history.ts";
 import { findMilestones } from "./milestones.ts";
 import {
@@ -220,8 +220,11 @@ class Narrator {
         "No messages cross the wall. A peer cannot distinguish a partition from a crash.",
       );
     }
-    if (verb === "link" && to - from < 2) {
-      return this.#add(timeAt(0.3), "One message is dropped or delayed.", undefined, false);
+    if (isManual && verb === "link" && to - from <= SINGLE_MESSAGE_FAULT_MS) {
+      const [sender, receiver] = fault.links[0]?.map((peer) => history.peers[peer]) ?? [];
+      const fate = fault.details["blocked"] ? "dropped" : "delayed";
+      const t = to + history.messages.medianLatency / 2;
+      return this.#add(t, `A message is ${fate}.`, `${sender} sent it to ${receiver}.`);
     }
     const names = peers.map((peer) => history.peers[peer]);
     const targets = names.length > 2 ? `${names.length} peers` : names.join(" and ");

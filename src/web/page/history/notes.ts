@@ -1,16 +1,20 @@
 // Decides whether a scenario's notes describe a run, and fills their placeholders from the trace.
 
-import type { Schedule } from "../../../lab/scenario/mod.ts";
+import type { PlannedNote, Schedule } from "../../../lab/scenario/mod.ts";
 import type { RunHistory, TimedNote } from "./history.ts";
 
 /**
- * Returns `schedule` without its captions (`notes`) if any caption names a specific peer. Such
- * captions are correct for only one run, because other peers take those roles with another seed or
- * on real threads.
+ * Returns whether any caption names a specific peer. Such captions are correct for only one run,
+ * because other peers take those roles with another seed or on real threads.
  */
+export function isRunSpecific(notes: readonly Pick<PlannedNote, "say">[]): boolean {
+  return notes.some((note) => /\bpeer-\d/i.test(note?.say));
+}
+
+/** Returns `schedule` without its captions (`notes`) if they are correct for only one run. */
 export function dropRunSpecificNotes(schedule: Schedule): Schedule {
-  const { notes, ...rest } = schedule;
-  return notes?.some(({ say }) => /\bpeer-\d/i.test(say)) ? rest : schedule;
+  const { notes = [], ...rest } = schedule;
+  return isRunSpecific(notes) ? rest : schedule;
 }
 
 /**

@@ -1,6 +1,7 @@
 // Writes the default caption, which describes the state of the cluster when no note or fault has a
 // caption.
 
+import { listPeers } from "../../../p2p/cluster/voters/voter_outlook.ts";
 import {
   countAvailableVotes,
   electorateAt,
@@ -55,5 +56,8 @@ export function describeQuorum(run: IndexedRun, t: number): string {
   const { voters, quorum } = electorateAt(run, t);
   const available = countAvailableVotes(run.history, t);
   const needs = `A candidate needs ${quorum} of ${voters} votes`;
-  return available >= quorum ? `${needs}.` : `${needs}, but can get at most ${available}.`;
+  if (available >= quorum) return `${needs}.`;
+  const failing = run.history.peers.filter((_, peer) => run.history.cannotWriteVotes(peer, t));
+  const cause = failing.length > 0 ? ` ${listPeers(failing)} cannot write a vote to disk.` : "";
+  return `${needs}, but can get at most ${available}.${cause}`;
 }

@@ -100,6 +100,15 @@ export function stepAt(steps: readonly Step[], t: number): Step | undefined {
 }
 
 /**
+ * Returns the caption of `step` for a picture that is paused at `t`. A caption appears while the
+ * events that it reports are still being played, so it then says that they come next.
+ */
+export function describePaused(history: RunHistory, step: Step, t: number): CaptionText {
+  const isAhead = step.waits && (history.next(t + TICK_MS, 1)?.t ?? Infinity) <= step.t;
+  return isAhead ? { ...step, headline: `Next: ${step.headline}` } : step;
+}
+
+/**
  * Returns the caption that best represents a story: the first caption that has an exclamation mark
  * or asks the user to guess the next tracker. Falls back to the middle caption.
  */

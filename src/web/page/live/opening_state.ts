@@ -16,7 +16,7 @@ interface OpeningState {
   /** The state of the peers, and the number of voters, before `events`. */
   readonly peers: readonly PeerView[];
   readonly voters: number | undefined;
-  /** The recent events, preceded by the starts of the older faults that were in effect then. */
+  /** The recent events, preceded by the older faults and disk problems that were in effect then. */
   readonly events: readonly LiveEvent[];
 }
 
@@ -45,11 +45,16 @@ export function findOpeningState(
     if (ended.has(event.data["id"])) standing.set(event.data["id"], event);
   }
   for (const { data } of shown.filter(isStart)) standing.delete(data["id"]);
+  const diskStates = new Map<unknown, LiveEvent>();
+  for (const event of older) {
+    if (event.kind === "election.disk") diskStates.set(event.data["peer"], event);
+    else if (event.kind === "peer.down") diskStates.delete(event.data["peer"]);
+  }
   const formerVoters = shown.find(({ kind }) => kind === "election.config")?.data["before"];
   return {
     start: Math.max(now - INITIAL_HISTORY_MS, shown[0]?.at ?? now),
     peers: [...older.reduce(applyEvent, indexPeers(begin!.peers)).values()],
     voters: Array.isArray(formerVoters) ? formerVoters.length : status.voters,
-    events: [...standing.values(), ...shown],
+    events: [...standing.values(), ...diskStates.values(), ...shown],
   };
 }

@@ -53,6 +53,8 @@ export interface SystemFaultEvents {
     readonly from: readonly string[];
     /** The receivers. */
     readonly to: readonly string[];
+    /** A number that the parts of one fault of a cluster share, such as its two directions. */
+    readonly batch?: number;
   };
   /** A fault affects a disk: slow writes, failing writes, a full disk or writes that hang. */
   "fault.disk": InjectedFault & DiskFault;

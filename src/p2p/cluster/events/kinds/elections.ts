@@ -21,18 +21,20 @@ export const ELECTIONS: Rows<ElectionSteps & VoterEvents> = {
   },
   "election.grant": {
     message: ({ peer, inEpoch, text, data }) =>
-      data["again"] === true ? undefined : `${peer} votes for ${text("candidate")}${inEpoch}`,
+      data["again"] === true
+        ? undefined
+        : `${peer} votes for ${peerOf(text("candidate") ?? "")}${inEpoch}`,
     story: true,
   },
   "election.cede": {
     message: ({ peer, inEpoch, text }) =>
-      `${peer} gives its vote to ${text("to") ?? "another candidate"}${inEpoch}`,
+      `${peer} gives its vote to ${peerOf(text("to") ?? "another candidate")}${inEpoch}`,
     level: "detail",
     story: true,
   },
   "election.win": {
     message: ({ peer, ofEpoch, list, number }) => {
-      const tally = list("tally");
+      const tally = list("tally").map(peerOf);
       const names = tally.length > MAX_NAMED_VOTERS ? "" : ` (${tally.join(" ")})`;
       return `${peer} is elected tracker${ofEpoch}: ${pluralize(tally.length, "vote")}${names}, ` +
         `${number("quorum") ?? "a quorum"} needed`;
@@ -74,7 +76,7 @@ export const ELECTIONS: Rows<ElectionSteps & VoterEvents> = {
   },
   "election.voters_missing": {
     message: ({ peer, list, number }) => {
-      const missing = list("missing");
+      const missing = list("missing").map(peerOf);
       if (missing.length === 0) return `all voters respond to ${peer}`;
       const risk = (number("spare") ?? 1) > 0
         ? ""
@@ -93,7 +95,9 @@ export const ELECTIONS: Rows<ElectionSteps & VoterEvents> = {
   },
   "election.config_forced": {
     message: ({ peer, inEpoch, list }) =>
-      `the voter set of ${peer} was replaced by force${inEpoch}: ${list("voters").join(", ")}`,
+      `the voter set of ${peer} was replaced by force${inEpoch}: ${
+        list("voters").map(peerOf).join(", ")
+      }`,
     level: "headline",
     tone: "bad",
   },

@@ -33,7 +33,7 @@ export function Files(
     ? ["peer.network", { peer: "tracker" }] as const
     : ["peer.search", { peer: "tracker", query }] as const;
   const since = history?.files ?? 0;
-  const { result: files = [], problem } = usePolledResult<FoundFile[]>(
+  const { result, problem } = usePolledResult<FoundFile[]>(
     source,
     method,
     params,
@@ -41,6 +41,7 @@ export function Files(
   );
   if (history === undefined) return null;
 
+  const files = result ?? [];
   const peers = listRunning(history, source.own);
   // The cluster can lose its tracker before the page has received that event.
   const hasTracker = leadersAt(history, history.known).length > 0 &&
@@ -48,7 +49,7 @@ export function Files(
   const to = peers.includes(chosen) ? chosen : "";
   const receivers = to === "" ? rankReceivers(history, peers) : [to];
   const get: StartDownload = async ({ fileId, name, size }, peer, speed) => {
-    const { requests } = source;
+    const { requests, failures } = source;
     const request = { peer, name, fileId };
     // A second request would keep the download running after the user has stopped the first.
     if (requests.value.some((one) => JSON.stringify(one) === JSON.stringify(request))) return;
@@ -56,6 +57,17 @@ export function Files(
     try {
       if (speed === "slow") await slowDownLine(source, peer, size);
       await source.ask("peer.download", { peer, file: fileId, name, resume: true });
+    } catch (error) {
+      const [t, data] = [player.loaded.peek()!.known, { name, fileId, error }];
+      failures.value = [...failures.value, {
+        v: 1,
+        seq: -1,
+        t,
+        kind: "download.failed",
+        peer,
+        data,
+      }];
+      throw error;
     } finally {
       requests.value = requests.value.filter((one) => one !== request);
     }
@@ -101,6 +113,9 @@ export function Files(
           ))}
         </tbody>
       </table>
+      {result?.length === 0 && method === "peer.search" && (
+        <p class="dim">No file matches the search.</p>
+      )}
       {files.length > MAX_LISTED_FILES && (
         <p class="dim">{files.length - MAX_LISTED_FILES} more: search for a name.</p>
       )}

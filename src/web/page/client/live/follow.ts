@@ -50,8 +50,8 @@ export class Follow {
       // only make an estimate too late, so keep the earliest estimate.
       this.#runStartedAt = loaded.run === run ? Math.min(this.#runStartedAt, start) : start;
       const rest = loaded.run === run ? this.#getFrameDelay(this.#now) : 0;
-      // Move before the new history is drawn for the first time.
-      if (loaded.run !== run && (this.#awaitsHistory || player.following.peek())) {
+      // Move before the update is drawn. After an outage, the position is far behind the present.
+      if (player.following.peek() || (loaded.run !== run && this.#awaitsHistory)) {
         this.#awaitsHistory = false;
         untracked(() => player.follow(this.#now));
       }

@@ -1,6 +1,7 @@
 // The data source of the live page. It polls the server for events and sends it faults to inject.
 
 import { type Signal, signal } from "@preact/signals";
+import type { TraceLine } from "../../../../lab/run/mod.ts";
 import { untimedFaultToFile } from "../../../../lab/scenario/to_file.ts";
 import type { ClusterUpdate, LiveEvent, LiveStatus } from "../../../live/protocol.ts";
 import { fetchPromptly } from "../fetch_promptly.ts";
@@ -37,6 +38,8 @@ export class LiveSource implements Source {
   #statusReadAt = -Infinity;
   /** The downloads that this page has requested, until they end. */
   readonly requests: Signal<readonly Omit<EndedDownload, "tone" | "outcome">[]> = signal([]);
+  /** The requests that have failed. One that fails before its transfer begins has no event. */
+  readonly failures: Signal<readonly TraceLine[]> = signal([]);
   /** Whether the next poll reloads the history. */
   #needsHistory = true;
   /** The number of the last received event. */

@@ -21,23 +21,33 @@ export function Transfers(
   },
 ): JSX.Element {
   const loaded = player.loaded.value;
-  const ended = useMemo(() => listEndedDownloads(loaded?.history.lines ?? []), [loaded]);
+  const failures = source.failures.value;
+  const ended = useMemo(
+    () => listEndedDownloads([...loaded?.history.lines ?? [], ...failures]),
+    [loaded, failures],
+  );
   const running = source.present.value?.transfers ?? [];
   const waiting = source.requests.value.filter((one) =>
     !running.some(({ peer, fileId }) => peer === one.peer && fileId === one.fileId)
   ).map((one) => ({ ...one, tone: "dim" as const, outcome: `waiting for ${one.peer}` }));
   const isCurrent = (one: EndedDownload): boolean =>
     [...running, ...waiting].some(({ peer, name }) => peer === one.peer && name === one.name);
-  const renderRow = ({ peer, fileId, name, tone, outcome }: EndedDownload): JSX.Element => (
+  const renderRow = (
+    { peer, fileId, name, tone, outcome }: EndedDownload,
+    canStop: boolean,
+  ): JSX.Element => (
     <li key={`${peer} ${fileId} ${name}`}>
       <strong>{printable(name)}</strong> <span class="dim">to</span> {peer}{" "}
-      <span class={tone}>{printable(outcome)}</span>
+      <span class={tone}>{printable(outcome)}</span>{" "}
+      {canStop && <StopButton stop={() => source.ask("withdraw", { peer, file: fileId, name })} />}
     </li>
   );
   const rows = [
-    ...waiting.map(renderRow),
+    ...waiting.map((one) => renderRow(one, true)),
     ...running.map((one) => <Running key={one.peer + one.id} source={source} transfer={one} />),
-    ...ended.slice(0, MAX_ENDED_DOWNLOADS).filter((one) => !isCurrent(one)).map(renderRow),
+    ...ended.slice(0, MAX_ENDED_DOWNLOADS).filter((one) => !isCurrent(one)).map((one) =>
+      renderRow(one, false)
+    ),
   ];
   if (rows.length === 0 && limit === undefined) {
     return <p class="dim">No recent downloads. Start one in the Files tab.</p>;
@@ -52,12 +62,7 @@ function Running(
   },
 ): JSX.Element {
   const { peer, id, name, done, size, rate, sources = [], note } = transfer;
-  const [problem, setProblem] = useState<string>();
   const holders = sources.map(({ holder, rate }) => `${holder} (${formatBytes(rate)}/s)`);
-  const stop = (): void =>
-    void source.ask("peer.cancel", { peer, transfer: id }).catch(({ message }) =>
-      setProblem(message)
-    );
   return (
     <li>
       <strong>{printable(name)}</strong> <span class="dim">to</span> {peer}{" "}
@@ -66,8 +71,19 @@ function Running(
       <span class="dim">
         {printable(note ?? (holders.length > 0 ? `from ${holders.join(", ")}` : ""))}
       </span>{" "}
-      <button type="button" onClick={stop}>Stop</button>
-      <Problem text={problem} />
+      <StopButton stop={() => source.ask("peer.cancel", { peer, transfer: id })} />
     </li>
+  );
+}
+
+function StopButton({ stop }: { readonly stop: () => Promise<unknown> }): JSX.Element {
+  const [problem, setProblem] = useState<string>();
+  return (
+    <>
+      <button type="button" onClick={() => stop().catch(({ message }) => setProblem(message))}>
+        Stop
+      </button>
+      <Problem text={problem} />
+    </>
   );
 }

@@ -134,7 +134,7 @@ export class SimulatedSource implements Source, ScenarioControls {
   }
 
   async export(): Promise<string> {
-    return await (await this.#start()).simulator.withSeed(this.#spec.text, this.#spec.seed);
+    return await (await this.#start()).simulator.exportRun(this.#spec);
   }
 
   async omitFault(id: string): Promise<RunSpec> {

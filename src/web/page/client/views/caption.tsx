@@ -1,6 +1,6 @@
 // The caption next to the cluster diagram, and the action buttons below the caption.
 
-import { useComputed } from "@preact/signals";
+import { untracked, useComputed } from "@preact/signals";
 import type { JSX } from "preact";
 import { printable } from "../../../../actors/util/text.ts";
 import { listPeers } from "../../../../p2p/cluster/voters/voter_outlook.ts";
@@ -9,7 +9,7 @@ import { listActiveFaults } from "../../history/active_faults.ts";
 import { isQuorumLost, leadersAt } from "../../history/frame.ts";
 import { describeQuorum, describeState } from "../../history/state_caption.ts";
 import type { CaptionText, Step } from "../../history/steps.ts";
-import { isGuess, listManualFaults, SENTENCE_END } from "../../history/steps.ts";
+import { describePaused, isGuess, listManualFaults, SENTENCE_END } from "../../history/steps.ts";
 import type { RunInfo } from "../../source.ts";
 import { Phrase, Problem } from "../phrase.tsx";
 import type { LoadedRun } from "../state/player.ts";
@@ -28,7 +28,8 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
     const loaded = player.loaded.value;
     const t = player.t.value;
     return loaded && JSON.stringify([
-      player.step.value ?? describeState(loaded, t, stage.guess.value),
+      chooseCaption(stage, loaded),
+      player.step.value,
       leadersAt(loaded.history, player.step.value?.t ?? t),
       explainLostQuorum(loaded, t),
       listActiveFaults(loaded.history, t).map(({ ids, targets }) => [ids, targets]),
@@ -41,10 +42,9 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
   const current = player.loaded.peek();
   const step = player.step.peek();
   const t = player.t.peek();
-  const { headline: title, below }: CaptionText = step ??
-    (current === undefined
-      ? { headline: "Starting the peers…" }
-      : describeState(current, t, stage.guess.peek()));
+  const { headline: title, below }: CaptionText = current === undefined
+    ? { headline: "Starting the peers…" }
+    : untracked(() => chooseCaption(stage, current));
   const isAdvanced = stage.view.value === "desk";
   const headline = isAdvanced && current ? describeLeaders(current, t) : title;
   const detail = isAdvanced && current ? explainLostQuorum(current, t) : below;
@@ -86,6 +86,12 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
       )}
     </section>
   );
+}
+
+function chooseCaption({ player, guess }: PageState, run: LoadedRun): CaptionText {
+  const [step, t] = [player.step.value, player.t.value];
+  if (step === undefined) return describeState(run, t, guess.value);
+  return player.isMoving.value ? step : describePaused(run.history, step, t);
 }
 
 /** Capitalizes a peer's name that begins a sentence, and escapes control characters in each line. */

@@ -48,12 +48,19 @@ export function EventLog({ stage }: { readonly stage: PageState }): JSX.Element 
             >
               {formatRunTime(t, player.source)}
             </button>
-            <span>{printable(text)}</span>
+            <span>{keepNamesWhole(printable(text))}</span>
             {picked.value === seq && <Causes stage={stage} seq={seq} />}
           </li>
         ))}
       </ol>
     </section>
+  );
+}
+
+/** Browsers may break a line after any hyphen, also within a name such as `peer-2`. */
+function keepNamesWhole(text: string): (JSX.Element | string)[] {
+  return text.split(/(\b[\w.]{1,20}-\d+\b)/).map((part, i) =>
+    i % 2 === 0 ? part : <span key={i} class="name-whole">{part}</span>
   );
 }
 
@@ -64,7 +71,8 @@ function Causes({ stage, seq }: { readonly stage: PageState; readonly seq: numbe
       {causes.length === 0 && <li class="dim">The trace records no cause for this event.</li>}
       {causes.map(({ seq, t, text }) => (
         <li key={seq}>
-          <span class="dim">{formatRunTime(t, stage.player.source)}</span> {printable(text)}
+          <span class="dim">{formatRunTime(t, stage.player.source)}</span>{" "}
+          {keepNamesWhole(printable(text))}
         </li>
       ))}
     </ol>
