@@ -31,16 +31,18 @@ async function start(options, flags = {}) {
 for (const placement of ["local", "thread"]) {
   describe(`with the placement ${placement}`, () => {
     for (const bad of ["throw", "stop", "hang"]) {
-      it(`a burst of tells that ${bad} counts as one restart, and its backoff does not grow`, async () => {
+      it(`a burst of tells that ${bad} counts as one restart, but its backoff grows`, async () => {
         const backoff = { min: 100, max: 30_000, randomFactor: 0 };
-        await using t = await start({ placement, backoff, handlerTimeout: 20 });
+        await using t = await start({ placement, backoff, handlerTimeout: 20 }, {
+          periodMs: 9_000,
+        });
         for (let i = 0; i < 6; i++) t.tell.add(bad);
         t.tell.add("good");
-        await t.world.advance(3_000);
+        await t.world.advance(8_000);
         assert.deepEqual(t.handled, ["first", "good"]);
         const restarts = t.list("supervisor.restart");
         assert.deepEqual(restarts.map(({ attempt }) => attempt), [1, 1, 1, 1, 1, 1]);
-        assert.deepEqual(restarts.map(({ delay }) => delay), Array(6).fill(100));
+        assert.deepEqual(restarts.map(({ delay }) => delay), [100, 200, 400, 800, 1_600, 3_200]);
       });
     }
 

@@ -1,0 +1,108 @@
+// A child has queued tells while the service that it needs is down.
+
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { actor, child, dynamicSupervisor, supervisor } from "../../../src/actor.ts";
+import { simulate } from "../../../src/testing.ts";
+
+const BACKOFF = { min: 1_000, max: 30_000, randomFactor: 0 };
+
+/** `getRoot` receives an actor whose `save` throws during the outage, and for negative numbers. */
+async function start(outageMs, getRoot) {
+  const [saved, events] = [[], []];
+  const saver = actor((ctx) => ({
+    async save(number) {
+      await ctx.sleep(5);
+      if (ctx.clock.now() < outageMs || number < 0) throw new Error("the save failed");
+      saved.push(number);
+    },
+  }));
+  const onEvent = (event) => void events.push(event);
+  const world = await simulate({ seed: 1, root: getRoot(saver), onEvent });
+  return {
+    world,
+    saved,
+    list: (kind) => events.filter((event) => event.kind === kind).map(({ data }) => data),
+    async save(numbers) {
+      for (const number of numbers) world.registry.via("saver").tell.save(number);
+      await world.advance(100_000);
+    },
+    [Symbol.asyncDispose]: world.close,
+  };
+}
+
+const range = (from, to) => Array.from({ length: to - from }, (_, index) => from + index);
+const named = (name, start, options) => child({ id: name, name, start, ...options });
+const BURST = [-1, -1, -1, -1, 7];
+
+for (const placement of ["local", "thread"]) {
+  describe(`with the placement ${placement}`, () => {
+    it("a growing backoff carries most queued tells over an outage", async () => {
+      await using t = await start(
+        60_000,
+        (saver) =>
+          supervisor({ intensity: 10 }, [named("saver", saver, { placement, backoff: BACKOFF })]),
+      );
+      await t.save(range(0, 20));
+      assert.deepEqual(t.saved, range(6, 20));
+    });
+
+    it("maxRestarts counts the crashes from queued tells", async () => {
+      const backoff = { ...BACKOFF, maxRestarts: 3 };
+      await using t = await start(
+        Infinity,
+        (saver) => supervisor({ intensity: 10 }, [named("saver", saver, { placement, backoff })]),
+      );
+      await t.save(range(0, 4));
+      assert.deepEqual(t.list("supervisor.gave_up").map(({ why }) => why), ["max_restarts"]);
+    });
+
+    it("queued tells escalate to the backoff of a nested supervisor", async () => {
+      await using t = await start(2_500, (saver) => {
+        const nested = supervisor({}, [named("saver", saver)]);
+        const options = { placement, backoff: BACKOFF };
+        return supervisor({ intensity: 10 }, [named("nested", nested, options)]);
+      });
+      await t.save(range(0, 20));
+      assert.deepEqual(t.saved, range(4, 20));
+    });
+
+    it("queued tells escalate to a backoff that is two levels above", async () => {
+      await using t = await start(900, (saver) => {
+        const inner = supervisor({}, [named("saver", saver)]);
+        const outer = supervisor({}, [named("inner", inner, { placement })]);
+        return supervisor({ intensity: 10, backoff: BACKOFF }, [named("outer", outer)]);
+      });
+      await t.save(range(0, 20));
+      assert.deepEqual(t.saved, range(4, 20));
+    });
+  });
+}
+
+describe("a burst of bad tells does not make a nested supervisor give up", () => {
+  for (
+    const [title, options] of [
+      ["if no backoff is above it", {}],
+      ["if it would not be restarted", { backoff: BACKOFF, restart: "transient" }],
+    ]
+  ) {
+    it(title, async () => {
+      await using t = await start(0, (saver) => {
+        const nested = supervisor({}, [named("saver", saver)]);
+        return supervisor({ intensity: 10 }, [named("nested", nested, options)]);
+      });
+      await t.save(BURST);
+      assert.deepEqual([t.saved, t.list("supervisor.gave_up")], [[7], []]);
+    });
+  }
+
+  it("if the child would not return after the backoff", async () => {
+    await using t = await start(0, (start) => {
+      const nested = dynamicSupervisor({}, { start });
+      return supervisor({ intensity: 10, backoff: BACKOFF }, [named("nested", nested)]);
+    });
+    await t.world.registry.via("nested").ask.startChild(undefined, { name: "saver" });
+    await t.save(BURST);
+    assert.deepEqual([t.saved, t.list("supervisor.gave_up")], [[7], []]);
+  });
+});
