@@ -4,7 +4,7 @@ import process from "node:process";
 import { test } from "node:test";
 import { loadDriver, type SqliteConnection } from "../../../src/keys/storage/sqlite/driver.ts";
 import { actor, createSystem, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
-import { FileLock } from "../../../src/keys/storage/sqlite/file_lock.ts";
+import { FileLock, openDatabase } from "../../../src/actors/runtime/threads/disk/file_lock.ts";
 import { Handle } from "../../../src/keys/storage/sqlite/handle.ts";
 import { root } from "../../root.ts";
 import { tempDir } from "../../support/temp_dir.ts";
@@ -184,7 +184,7 @@ test("closing skips the checkpoint and warns if another connection keeps the wri
   using tables = useTables(db.path);
   await (await tables.open("a")).save("k", set(1));
   db.query("SELECT * FROM troupe_state");
-  const lock = new FileLock(db.connection, `${db.path}-lock-writes`);
+  const lock = new FileLock(openDatabase(`${db.path}-lock-writes`));
   lock.acquire();
   tables[Symbol.dispose]();
   lock.close();

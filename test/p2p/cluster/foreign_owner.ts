@@ -5,12 +5,11 @@ import { Worker } from "node:worker_threads";
 const CODE = `
   const { utimesSync } = require("node:fs");
   const { parentPort, workerData } = require("node:worker_threads");
-  let n = 1;
-  setInterval(() => utimesSync(workerData, ++n, n), 5);
+  setInterval(() => utimesSync(workerData, new Date(), new Date()), 5);
   parentPort.postMessage("beats");`;
 
 /**
- * Has a cluster in another container own a folder by its `file`, for which it gives signs of life
+ * Has a cluster of 0.13.0 in another container own a folder by its `file`, for which it gives signs of life
  * until its disposal.
  */
 export async function foreignOwner(file: string): Promise<AsyncDisposable> {

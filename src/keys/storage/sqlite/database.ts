@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { type Clock, StoreError, toError } from "../../../actors/mod.ts";
-import { attempt, isBusy, retryIfBusy } from "./driver.ts";
-import { FileLock } from "./file_lock.ts";
+import { FileLock } from "../../../actors/runtime/threads/disk/file_lock.ts";
+import { attempt, connectLike, isBusy, retryIfBusy } from "./driver.ts";
 import { Handle, LOST_LOG, type SqliteSource } from "./handle.ts";
 import { findMissingParts, prepareTables } from "./schema.ts";
 
@@ -164,7 +164,7 @@ export class Database {
   async lock(name: string): Promise<void> {
     const { file, connection } = this.handle;
     if (file === "") return;
-    const lock = new FileLock(connection, this.#lockFile(name));
+    const lock = new FileLock(connectLike(connection, this.#lockFile(name)));
     try {
       await retryIfBusy(this.#clock, LOCK_TIMEOUT_MS, () => lock.acquire());
       this.#locks.push(lock);

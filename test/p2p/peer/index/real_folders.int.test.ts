@@ -5,6 +5,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
+import { lockInOtherProcess } from "../../../actors/runtime/threads/disk/lock_owner.ts";
 import { testCluster } from "../../cluster/support.ts";
 import { eventually } from "../../../support/eventually.ts";
 
@@ -25,7 +26,7 @@ test("the peers' download folders are left out of a shared folder that contains 
   const parent = join(cluster.folders(2).downloads, "..");
   await cluster.peer(2).download("a");
   fs.mkdirSync(join(parent, "peer-2 notes"));
-  for (const name of ["peer-1/b", "peer-2 notes/c", ".troupe-lock"]) {
+  for (const name of ["peer-1/b", "peer-2 notes/c"]) {
     fs.writeFileSync(join(parent, name), name);
   }
   await cluster.peer(2).share(parent);
@@ -34,6 +35,24 @@ test("the peers' download folders are left out of a shared folder that contains 
     assert.deepEqual(files.map(({ name }) => name), ["a", "peer-2 notes/c"]);
     return true;
   });
+});
+
+test("a scan does not read the lock files, which would release their locks", async () => {
+  await using running = await testCluster({ "peer-1": { "a": "1" } }, { peers: 1 });
+  const { cluster } = running;
+  const downloads = join(cluster.folders(1).downloads, "..");
+  const root = join(downloads, "..");
+  fs.writeFileSync(join(root, ".troupeignore"), "!.*\n");
+  fs.writeFileSync(join(downloads, ".hidden"), "2");
+  await cluster.peer(1).share(root);
+  await eventually("the hidden file to be shared", async () => {
+    const { files } = await cluster.peer(1).refresh();
+    return files.some(({ name }) => name.endsWith(".hidden"));
+  });
+  await using second = await lockInOtherProcess(root);
+  assert.match(second.outcome, /holds its lock file "lock"/);
+  await using third = await lockInOtherProcess(downloads, "lockDownloads");
+  assert.match(third.outcome, /holds its lock file ".troupe-lock"/);
 });
 
 test("a name that is not UTF-8 stays rejected when it is scanned alone", {

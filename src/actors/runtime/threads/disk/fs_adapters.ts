@@ -43,9 +43,17 @@ export async function withDiskErrors<T>(
   }
 }
 
-function diskError(error: unknown, operation: string, path: string): DiskError {
-  if (error instanceof DiskError) return error;
-  return new DiskError(systemCode(error), operation, path, { cause: error });
+export function diskError(cause: unknown, operation: string, path: string): DiskError {
+  if (cause instanceof DiskError) return cause;
+  const error = new DiskError(systemCode(cause), operation, path, { cause });
+  // "Permission denied" alone would suggest that the file's permissions are wrong.
+  if (isError(cause) && isDeniedByRuntime(cause)) error.message += `. ${cause.message}`;
+  return error;
+}
+
+/** Returns whether `error` reports a missing permission of Deno or of `node --permission`. */
+function isDeniedByRuntime(error: Error): boolean {
+  return error.name === "NotCapable" || "code" in error && error.code === "ERR_ACCESS_DENIED";
 }
 
 /** Returns the POSIX error code for `error`, such as `ENOENT`. Unknown errors become `EIO`. */
@@ -53,8 +61,7 @@ function systemCode(error: unknown): string {
   if (!isError(error)) return "EIO";
   const code = "code" in error ? error.code : undefined;
   if (typeof code === "string" && /^E(?!RR_)[A-Z0-9]+$/.test(code)) return code;
-  // Deno and Node report a missing runtime permission with these errors.
-  if (error.name === "NotCapable" || code === "ERR_ACCESS_DENIED") return "EACCES";
+  if (isDeniedByRuntime(error)) return "EACCES";
   // The runtime rejects invalid arguments, such as a NUL in a path or a detached buffer, before the
   // system call.
   return isErrorOf(error, TypeError) || isErrorOf(error, RangeError) ? "EINVAL" : "EIO";
