@@ -81,7 +81,7 @@ export const CODES: Readonly<Record<string, string>> = {
   restarting: "restartChild or deleteChild failed because the supervisor is restarting the child. Call terminateChild first.",
   running: "restartChild or deleteChild failed because the child is running. Call terminateChild first.",
   scenario: "A scenario file is invalid, so the scenario did not run. Run troupe check on the file to list every problem with its line.",
-  search_inconclusive: "No seed of everySeed failed, but the faults option tested too little: no fault could be injected, or most seeds ended early because a call failed during a fault. The message names the cause. Catch the errors of calls that may fail, and supervise actors that may crash.",
+  search_inconclusive: "No seed of everySeed failed, but its faults tested too little: no random fault could be injected, most seeds ended early because a call failed during a fault, or a fault targeted a name that no seed had. The message names the cause. Catch the errors of calls that may fail, and supervise actors that may crash.",
   seed_failed: "A test run by everySeed failed for one seed. cause is the test's error. The message contains the event trace and the simulate call that replays the failure.",
   simple_one_for_one: "A request identified a child of a dynamic supervisor by ID, but such children have no IDs. Pass the child's ref to terminateChild instead. The code is named after OTP's simple_one_for_one strategy.",
   slow_reader: "A reader of a channel fell more than 10,000 items or 32 MiB behind, so its stream was closed. Subscribe again, and begin with a new snapshot.",

@@ -70,6 +70,10 @@ async function startRun(
     },
     onSimulation(resources, { mayCrash }) {
       output.attach(resources);
+      resources.onDiskLoss = (actor, text) => {
+        const at = resources.world.now;
+        resources.afterInstantEvents(() => recorder.annotate(at, "lab.disk", { actor, text }));
+      };
       invariants.keepsStates = mayCrash !== undefined;
     },
   }).catch((error) => {

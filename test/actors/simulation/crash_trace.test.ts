@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
-import { simulate } from "../../../src/testing.ts";
+import { constant, simulate } from "../../../src/testing.ts";
 
 test("a trace shows what a crashed key did next, and omits routine internal calls", async () => {
   const start = actor(async (ctx) => {
@@ -42,4 +42,49 @@ test("a trace distinguishes a posted callback from an exit notification", async 
   await watcher.ask.ping();
   const labels = world.story().join("\n").match(/runs a callback|exit notification/g);
   assert.deepEqual(labels, ["runs a callback", "exit notification"]);
+});
+
+const writer = actor(async (ctx) => {
+  await ctx.disk.makeDirectory("/data");
+  await ctx.disk.syncDirectory("/");
+  const file = await ctx.disk.open("/data/log", "create");
+  await ctx.disk.syncDirectory("/data");
+  const count = await ctx.store("/data/count.json", 0);
+  return {
+    append: () => file.write(new Uint8Array(100).fill(1), 0),
+    sync: () => file.sync(),
+    rename: () => ctx.disk.rename("/data/log", "/data/old"),
+    count: () => count.set(7),
+    startCount: () => void count.set(7),
+  };
+});
+
+/** Calls the methods of a writer, crashes it, and returns the trace's lines about its disk. */
+async function crashAfter(methods, seed = 1, options = {}) {
+  await using world = await simulate({ seed, disk: { latency: constant(10) } });
+  const ref = await world.spawn(writer, undefined, { name: "writer" });
+  for (const method of methods) await ref.ask[method]();
+  await world.faults.crash("writer", options);
+  const lines = world.story().join("\n").match(/(?<=writer: )(loses|keeps|crashes) .*/g) ?? [];
+  return { lines: [...lines], log: world.world.disk("writer").read("/data/log") };
+}
+
+test("a trace shows whether a crash has lost, torn or kept an unsynced write", async () => {
+  const seen = new Set<string>();
+  for (let seed = 1; seen.size < 3; seed++) {
+    const { lines, log } = await crashAfter(["append"], seed);
+    const verb = log!.length === 0 ? "loses" : "keeps only a part of";
+    assert.deepEqual(lines, log!.length === 100 ? [] : [`${verb} an unsynced write to /data/log`]);
+    seen.add(lines.join());
+  }
+});
+
+test("a trace shows a lost rename and an interrupted write of a store, but no synced write", async () => {
+  const linesAfter = async (...methods) =>
+    (await crashAfter(methods, 1, { unsynced: "lost" })).lines;
+  assert.deepEqual(await linesAfter("rename"), [
+    "loses the unsynced rename of /data/log to /data/old",
+  ]);
+  assert.equal((await linesAfter("startCount"))[0], "crashes during its write of /data/count.json");
+  assert.deepEqual(await linesAfter("append", "sync", "count"), []);
 });

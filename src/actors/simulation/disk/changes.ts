@@ -4,9 +4,14 @@ import type { EntryKind } from "../../mod.ts";
 import type { FileContents } from "./file_contents.ts";
 
 /** A write or truncation that has not been synced yet. */
-export type UnsyncedChange = { readonly at: number; readonly bytes: Uint8Array } | {
-  readonly size: number;
-};
+export type UnsyncedChange =
+  & Authored
+  & ({ readonly at: number; readonly bytes: Uint8Array } | { readonly size: number });
+
+interface Authored {
+  /** In a shared folder, the name of the thread that made the change, until that thread crashes. */
+  by?: string | undefined;
+}
 
 /** A file, folder or symlink, independent of the paths that refer to it. */
 export interface Inode {
@@ -29,7 +34,7 @@ export interface Inode {
 }
 
 /** The creation, removal or rename of a directory entry that has not been synced yet. */
-export interface JournalEntry {
+export interface JournalEntry extends Authored {
   /** Counts the entries of one file system, starting at 1. */
   readonly serial: number;
   readonly removed: string | undefined;

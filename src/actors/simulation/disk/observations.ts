@@ -47,6 +47,35 @@ export class Observations {
     else this.#uses.delete(thread);
   }
 
+  /** Forgets what `thread` has only seen, and remembers the changes that it has made. */
+  forgetReads(
+    thread: string,
+    journal: readonly JournalEntry[],
+    inodes: ReadonlyMap<string, Inode>,
+  ): void {
+    const uses = new Map<string, number>();
+    for (const entry of journal.filter(({ by }) => by === thread)) {
+      for (const path of this.#pathsOf(entry)) uses.set(path, entry.serial);
+    }
+    for (const [path, { unsynced, seen }] of inodes) {
+      const made = unsynced.findLastIndex(({ by }) => by === thread) + 1;
+      if (made === 0) seen?.delete(thread);
+      else {
+        seen?.set(thread, made);
+        uses.set(this.#keyOf(path), this.#lastSerial);
+      }
+    }
+    this.#uses.set(thread, uses);
+  }
+
+  /** Returns a thread that has used or listed the path that `entry` has added. */
+  findWitness({ added, serial }: JournalEntry): string | undefined {
+    const path = this.#keyOf(added!.path);
+    const hasSeen = (uses: Map<string, number>): boolean =>
+      [path, `${parentOf(path)}/`].some((key) => (uses.get(key) ?? 0) >= serial);
+    return [...this.#uses].find(([, uses]) => hasSeen(uses))?.[0];
+  }
+
   /** Returns the entries that any thread has seen, and the earlier entries that these depend on. */
   selectSeen(journal: readonly JournalEntry[]): JournalEntry[] {
     const lastUses = new Map<string, number>();
@@ -58,8 +87,9 @@ export class Observations {
     for (const uses of this.#uses.values()) for (const [path, serial] of uses) use(path, serial);
     // A rename or removal of a folder depends on the earlier changes inside it.
     const changedLater = new Set<string>();
-    return journal.toReversed().filter(({ removed, added, serial }) => {
-      const paths = [removed, added?.path].flatMap((path) => path ? [this.#keyOf(path)] : []);
+    return journal.toReversed().filter((entry) => {
+      const { serial } = entry;
+      const paths = this.#pathsOf(entry);
       const isSeen = paths.some((path) =>
         [path, `${parentOf(path)}/`].some((key) => (lastUses.get(key) ?? 0) >= serial) ||
         lineageOf(path).some((each) => changedLater.has(each))
@@ -72,9 +102,34 @@ export class Observations {
     }).reverse();
   }
 
+  #pathsOf({ removed, added }: JournalEntry): string[] {
+    return [removed, added?.path].flatMap((path) => path ? [this.#keyOf(path)] : []);
+  }
+
   #keyOf(path: string): string {
     return this.#ignoresCase ? path.toLowerCase() : path;
   }
+}
+
+/**
+ * Returns how many of the unsynced changes of `inode` survive the crash of `thread`, because other
+ * threads have seen them. Without a `thread`, all threads crash.
+ *
+ * @param onSpared called with such a thread, if it has seen a change that `thread` has made
+ */
+export function keepSeenChanges(
+  inode: Inode,
+  thread: string | undefined,
+  onSpared: (witness: string) => void,
+): number {
+  if (thread === undefined) inode.seen = undefined;
+  else inode.seen?.delete(thread);
+  const [[witness, count] = ["", 0]] = [...inode.seen ?? []].sort(([, a], [, b]) => b - a);
+  for (const change of inode.unsynced.slice(0, count).filter(({ by }) => by === thread)) {
+    change.by = undefined;
+    onSpared(witness);
+  }
+  return count;
 }
 
 /** Returns `path` and the folders above it, without the root. */

@@ -2,6 +2,7 @@
 // passing test exercised enough.
 
 import { warnOnce } from "../../validate.ts";
+import { describeUnknownTarget, type FaultTarget } from "../fault_target_names.ts";
 import { FAULT_KINDS, type RandomFaultKind } from "../nemesis/schedule.ts";
 import { formatNames } from "../trace/format_value.ts";
 import type { Happened } from "../trace/trace_recorder.ts";
@@ -11,6 +12,8 @@ import { InconclusiveError, NeverHappenedError, NoAnswersError } from "./errors.
 const MIN_CONCLUSIVE_CALLS = 20;
 /** In fewer runs than this, faults may be absent or end most runs early by chance. */
 const MIN_CONCLUSIVE_WORLDS = 10;
+/** Bounds the cost of a search whose names differ in each run. */
+const MAX_KEPT_NAMES = 1_000;
 
 /** Counters by name. A missing counter is 0. */
 type Counts<Name extends string = string> = Readonly<Partial<Record<Name, number>>>;
@@ -28,6 +31,12 @@ export interface Coverage {
    * if it failed only because an injected fault made an actor unavailable.
    */
   readonly inconclusiveReason?: string | undefined;
+  /** The first error with which an actor's own code crashed, as a sentence. */
+  readonly firstError?: string | undefined;
+  /** The names of the threads, and of the actors that used a disk. */
+  readonly names: readonly string[];
+  /** The targets of the test's own faults whose names no run had. */
+  readonly unknownTargets: readonly FaultTarget[];
   /** Number of histories that were checked for linearizability. */
   readonly histories: number;
   /** Number of recorded calls, by operation. */
@@ -42,6 +51,8 @@ export interface Coverage {
 export interface CoverageRequirements {
   /** Events that must have occurred. */
   readonly sometimes?: readonly string[];
+  /** Whether the test has said if the errors of actors are intended. */
+  readonly judgesErrors?: boolean;
   /** Lines that list the actors that random faults cannot target. Set only with random faults. */
   readonly faultLimits?: readonly string[] | undefined;
 }
@@ -83,11 +94,17 @@ export class HistoryObserver {
 
 export function mergeCoverage(a: Coverage | undefined, b: Coverage): Coverage {
   if (a === undefined) return b;
+  const names = new Set([...a.names, ...b.names]);
+  const targets = new Map([...a.unknownTargets, ...b.unknownTargets].map((one) => [one.name, one]));
   return {
     happened: addCounts(a.happened, b.happened) as Happened,
     counts: addCounts(a.counts, b.counts),
     crashes: addCounts(a.crashes, b.crashes),
     inconclusiveReason: a.inconclusiveReason ?? b.inconclusiveReason,
+    firstError: a.firstError ?? b.firstError,
+    names: [...names].slice(0, MAX_KEPT_NAMES),
+    unknownTargets: [...targets.values()].filter(({ name }) => !names.has(name))
+      .slice(0, MAX_KEPT_NAMES),
     histories: a.histories + b.histories,
     calls: addCounts(a.calls, b.calls),
     replies: addCounts(a.replies, b.replies),
@@ -108,8 +125,17 @@ function addCounts(a: Counts, b: Counts): Counts {
  */
 export function checkCoverage(
   coverage: Coverage,
-  { sometimes = [], faultLimits }: CoverageRequirements,
+  { sometimes = [], judgesErrors, faultLimits }: CoverageRequirements,
 ): Error | undefined {
+  const { firstError, names, unknownTargets: [unknown] } = coverage;
+  if (firstError !== undefined && !judgesErrors) {
+    warnOnce(`${firstError}. Set failOnError to true, or to false if such errors are intended.`);
+  }
+  if (unknown !== undefined) {
+    return new InconclusiveError(
+      `All seeds passed, but a fault had no effect. ${describeUnknownTarget(unknown, names)}`,
+    );
+  }
   const gap = faultLimits && checkFaults(coverage, faultLimits);
   if (gap !== undefined) return gap;
   const missing = sometimes.filter((event) => !(coverage.happened[event]! > 0));

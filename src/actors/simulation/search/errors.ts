@@ -50,9 +50,10 @@ export class NoAnswersError extends TroupeError {
 }
 
 /**
- * No seed of `everySeed` failed, but the `faults` option tested too little: no fault could be
- * injected, or most seeds ended early because a call failed during a fault. The message names the
- * cause. Catch the errors of calls that may fail, and supervise actors that may crash.
+ * No seed of `everySeed` failed, but its faults tested too little: no random fault could be injected,
+ * most seeds ended early because a call failed during a fault, or a fault targeted a name that no
+ * seed had. The message names the cause. Catch the errors of calls that may fail, and supervise
+ * actors that may crash.
  */
 export class InconclusiveError extends TroupeError {
   /** The error code, `search_inconclusive`. */

@@ -16,6 +16,7 @@ import { buildFailureTrace } from "../trace/failure_trace.ts";
 import { escapeTraceText, formatNames } from "../trace/format_value.ts";
 import type { Happened, TraceEntry } from "../trace/trace_recorder.ts";
 import { describeUnfinished, NOT_SIMULATED } from "../waits.ts";
+import { type Crash, describeCrash, findCrash } from "./actor_errors.ts";
 import { type Coverage, HistoryObserver } from "./coverage.ts";
 import { StallWatchdog } from "./stall_watchdog.ts";
 import { isError } from "../../util/is_error.ts";
@@ -68,11 +69,18 @@ export async function runTrial(
 }
 
 async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog): Promise<Trial> {
-  const { recorder, simulated: { resources }, nemesis } = internalsOf(world);
+  const { recorder, simulated, nemesis } = internalsOf(world);
+  const { resources } = simulated;
   const platformHooks = getPlatformHooks();
   let failure: Trial["failure"];
   const observer = new HistoryObserver();
-  const classifier = nemesis && watchExits(world, nemesis);
+  const classifier = nemesis &&
+    new FailureClassifier(nemesis, (id) => nemesis.targets.isSupervised(id));
+  let firstCrash: Crash | undefined;
+  simulated.observeEvents((event) => {
+    classifier?.observe(event);
+    firstCrash ??= findCrash(event, nemesis);
+  });
   let stray: StrayError | undefined;
   const recordStray: typeof resources.onUncaughtError = (error, threadName) => {
     if (!isAfterExit(error)) stray ??= new StrayError(threadName, world.now, error);
@@ -125,6 +133,12 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
       counts,
       crashes: nemesis?.targets.countCrashes() ?? {},
       inconclusiveReason,
+      firstError: firstCrash && describeCrash(firstCrash, world.seed),
+      names: [...new Set(resources.names)],
+      // A disk fault is no mistake just because its actor has not used its disk.
+      unknownTargets: simulated.targetNames.unknown.filter(({ name, call }) =>
+        call !== "world.disk" || !recorder.claimedNames.has(name)
+      ),
       ...observer.totals,
     },
     order: recorder.order,
@@ -149,15 +163,6 @@ function describeReordering(callers: readonly string[]): string[] {
     }, as a connection pool can. ` +
     "If your client keeps the order of its calls, use ctx.real(work, { ordered: true }).",
   ];
-}
-
-function watchExits(world: TestWorld, nemesis: Nemesis): FailureClassifier {
-  const classifier = new FailureClassifier(
-    nemesis,
-    (id) => nemesis.targets.isSupervised(id),
-  );
-  internalsOf(world).simulated.observeEvents((event) => classifier.observe(event));
-  return classifier;
 }
 
 /** Lists the injected faults of a failed run, and points out common mistakes in the test. */

@@ -130,6 +130,13 @@ export interface LabEventMap {
     /** The output, without its last line break. */
     readonly text: string;
   };
+  /** In a simulated scenario with `system`, a crash lost or interrupted a disk write of `actor`. */
+  "lab.disk": {
+    /** The actor that owns the disk. */
+    readonly actor: string;
+    /** The loss and the path, such as `loses an unsynced write to /data/log`. */
+    readonly text: string;
+  };
   /** A peer arrived, and started a download that has `arrivals` in the scenario's workload. */
   "lab.arrival": {
     /** The ID of the task. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { actor, child, supervisor } from "../../../../src/actor.ts";
 import { simulate } from "../../../../src/testing.ts";
+import { warningsIn } from "../../../support/spelling.ts";
 import { costly } from "../../../support/costly.ts";
 
 const clerk = actor(({ disk, store }) => {
@@ -88,6 +89,38 @@ describe("a crash in a shared folder", () => {
     await bob.get("/tmp/desk/note");
     world.world.disk("ann").crash({ unsynced: "lost" });
     assert.equal(await bob.get("/tmp/desk/note"), "ENOENT");
+  });
+
+  it("loses a file whose reader has exited, but not one whose writer has exited", async () => {
+    await using clerks = await startClerks();
+    const { world, ann, bob, crash } = clerks;
+    await ann.put("/tmp/desk/ann");
+    await bob.put("/tmp/desk/bob");
+    await bob.get("/tmp/desk/ann");
+    world.world.exit("bob");
+    await world.advance(100);
+    await crash("ann");
+    assert.deepEqual([await ann.get("/tmp/desk/ann"), await ann.get("/tmp/desk/bob")], [
+      "ENOENT",
+      [7],
+    ]);
+  });
+
+  it("warns once if another thread keeps it from losing its own data", async () => {
+    const run = (reader, file) =>
+      warningsIn(async () => {
+        await using world = await simulate({ seed: 1 });
+        const log = await world.spawn(clerk, undefined, { name: "log" });
+        const meter = await world.spawn(clerk, undefined, { name: reader });
+        await meter.ask.put("/tmp/shop/other");
+        await log.ask.get("/tmp/shop/other");
+        await log.ask.put(`/tmp/shop/${file}`);
+        await meter.ask.get("/tmp/shop/orders");
+        world.world.crash(log, { unsynced: "lost" });
+      });
+    assert.deepEqual(await run("meter", "unread"), []);
+    assert.match((await run("meter", "orders")).join(), /of log .*\/shop\/orders.* thread meter/);
+    assert.deepEqual(await run("meter", "orders"), []);
   });
 
   it("loses the writes that follow those that another thread has read", async () => {
