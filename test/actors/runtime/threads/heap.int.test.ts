@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SpawnOptions } from "../../../../src/actor.ts";
 import { child, createPool, OutOfMemoryError, supervisor } from "../../../../src/actor.ts";
+import { RUNTIME } from "../../../../src/actors/runtime/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
+import { runProgram } from "../run_program.ts";
 import { hogModule, NEEDS_HEAP_LIMITS, spawnEcho, spawnHog, withSystem } from "../support.ts";
 
 test(
@@ -119,3 +121,15 @@ test("spawn(), a supervisor and createPool() reject heap limits on Bun", {
   await assert.rejects(createPool(system, hogModule, {}, { size: 1, heap }), { message });
   assert.equal(await (await spawnHog(system, {})).ask.say("alive"), "alive");
 });
+
+for (
+  const [flag, warnings] of [["--max-old-space-size=512", 1], ["--max-semi-space-size=128", 0]]
+) {
+  test(`heap causes ${warnings} warnings under ${flag}`, NEEDS_HEAP_LIMITS, async () => {
+    const flags = [RUNTIME === "deno" ? `--v8-flags=${flag}` : flag];
+    const { code, output } = await runProgram("limits_heap.ts", [], flags);
+    assert.equal(code, 0, output);
+    const found = output.match(/heap\.oldMb is ignored.*--max-old-space-size/g) ?? [];
+    assert.equal(found.length, warnings, output);
+  });
+}
