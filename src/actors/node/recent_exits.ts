@@ -1,7 +1,7 @@
 // Caches the exit reasons of recently exited actors and nodes, so that calls to them fail without a
 // round trip.
 
-import { errorWithoutStack } from "../codec/error_codec.ts";
+import { summarizeError } from "../codec/error_codec.ts";
 import type { ExitReason } from "../exit_reason.ts";
 
 /** The number of exits to cache. An older exit is discovered again by sending a message. */
@@ -43,18 +43,4 @@ export function exitSummary(reason: ExitReason): ExitReason {
     default:
       return reason;
   }
-}
-
-/** Returns a copy of `error` that has only its class, name, message and code. */
-function summarizeError(error: Error): Error {
-  const { name, message } = error;
-  const brief = errorWithoutStack(message);
-  Object.setPrototypeOf(brief, Object.getPrototypeOf(error));
-  if (brief.name !== name) Object.defineProperty(brief, "name", { value: name });
-  const { code } = error as { readonly code?: unknown };
-  // The class may define `code` as a getter, so an assignment would fail.
-  if (typeof code === "string") {
-    Object.defineProperty(brief, "code", { value: code, enumerable: true });
-  }
-  return brief;
 }
