@@ -93,12 +93,42 @@ test("encode() counts the bytes of copied, transferred and partially viewed buff
   const size = (value: unknown, moved?: readonly ArrayBuffer[]) =>
     encode(value, "x", undefined, moved).bytes;
   const buffer = () => new ArrayBuffer(4_096);
-  assert.equal(size([buffer()]), 4_096);
-  assert.equal(size([new Uint8Array(buffer())]), 4_096);
-  assert.equal(size([new Uint8Array(buffer(), 0, 1_024)]), 1_024);
-  for (const own of [buffer(), buffer()]) assert.equal(size([own], [own]), 4_096);
+  assert.equal(size([buffer()]), 4_096 + 8);
+  assert.equal(size([new Uint8Array(buffer())]), 4_096 + 8);
+  assert.equal(size([new Uint8Array(buffer(), 0, 1_024)]), 1_024 + 8);
+  for (const own of [buffer(), buffer()]) assert.equal(size([own], [own]), 4_096 + 8);
   const view = new Uint8Array(buffer());
-  assert.equal(size([view], [view.buffer]), 4_096);
+  assert.equal(size([view], [view.buffer]), 4_096 + 8);
+});
+
+test("encode() counts numbers, items, properties and entries", () => {
+  const size = (value: unknown) => encode(value, "x", undefined).bytes;
+  for (const length of [100, 5_000]) {
+    const numbers = Array.from({ length }, (_, index) => index);
+    assert.equal(size(numbers), 8 * length);
+    assert.equal(size({ ...numbers }), 8 * length);
+    assert.equal(size(new Set(numbers)), 8 * length);
+    assert.equal(size(new Map(numbers.entries())), 16 * length);
+    assert.equal(size(numbers.map((x) => ({ x, isSeen: true }))), 24 * length);
+  }
+});
+
+test("a proxy of an array is copied whatever its length", () => {
+  for (const length of [1_000, 1_001]) {
+    const samples = Array.from({ length }, (_, index) => index);
+    assert.deepEqual(carried({ samples: new Proxy(samples, {}) }), { samples });
+  }
+});
+
+test("a resizable buffer stays resizable, and only a view that tracked its length grows", () => {
+  for (const isMoved of [false, true]) {
+    const buffer = new ArrayBuffer(4, { maxByteLength: 64 });
+    const views = [new Uint16Array(buffer), new DataView(buffer), new Uint16Array(buffer, 0, 2)];
+    const copy = carried({ buffer, views }, isMoved ? [buffer] : undefined);
+    assert.deepEqual([buffer.byteLength, copy.buffer.maxByteLength], [isMoved ? 0 : 4, 64]);
+    copy.buffer.resize(10);
+    assert.deepEqual(copy.views.map(({ byteLength }) => byteLength), [10, 10, 4]);
+  }
 });
 
 test("a duplicate transfer or an uncloneable value is rejected without detaching the buffer", () => {
