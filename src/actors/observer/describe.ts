@@ -114,3 +114,17 @@ export function describeAccess(info: ProgramInfo, faults: string): string {
   const changes = [info.faults && faults, info.storedKeys === "write" && "key repairs"];
   return changes.filter(Boolean).join(", ") || "read-only";
 }
+
+/** Decodes the file URLs in a stack trace, and removes the program's folder from its paths. */
+export function shortenPaths(trace: string, folder: string): string {
+  const stack = trace.replace(/file:\/\/\S+/g, (url) => {
+    try {
+      return decodeURIComponent(url);
+    } catch {
+      // An error's message can contain any text.
+      return url;
+    }
+  });
+  const path = folder.replaceAll("\\", "/").replace(/^\/|\/$/g, "");
+  return path === "" ? stack : stack.replaceAll(`file:///${path}/`, "").replaceAll(`/${path}/`, "");
+}

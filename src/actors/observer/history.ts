@@ -77,13 +77,15 @@ export class ObservedHistory {
     for (const row of actors.toReversed()) {
       const id = row.id ?? row.key;
       const own = sampleRow(this.#previous.get(id)!, previous.get(id));
-      const { handled, queued } = row.isMember ? NO_SUMS : own;
-      const subtree = addSums({ handled, queued, rows: 1 }, sumsByDepth[row.depth + 1]);
+      const subtree = addSums(
+        { ...row.isMember ? NO_SUMS : own, rows: 1 },
+        sumsByDepth[row.depth + 1],
+      );
       sumsByDepth.length = row.depth + 1;
       sumsByDepth[row.depth] = addSums(subtree, sumsByDepth[row.depth]);
       const series = this.#series.get(row.key)?.series ?? emptySeries();
       this.#series.set(row.key, { series, seenAt: at });
-      append(series, row.kind === "worker" || row.kind === "group" ? own : { ...own, ...subtree });
+      append(series, includeDescendants(row, own, subtree));
       tracked.push({ row, series, descendants: subtree.rows - 1 });
     }
     const total = sampleThreads(threads, this.#threads, sumsByDepth[0]?.queued ?? 0);
@@ -126,15 +128,34 @@ interface Sample extends Work {
   readonly actors: number;
 }
 
-interface Sums extends Pick<Sample, "handled" | "queued"> {
+interface Sums extends Omit<Sample, "actors"> {
   readonly rows: number;
 }
 
 const NO_SAMPLE: Sample = { handled: 0, busyMs: 0, blockingMs: 0, queued: 0, actors: 0 };
-const NO_SUMS: Sums = { handled: 0, queued: 0, rows: 0 };
+const NO_SUMS: Sums = { ...NO_SAMPLE, rows: 0 };
 
 function addSums(a: Sums, b: Sums = NO_SUMS): Sums {
-  return { handled: a.handled + b.handled, queued: a.queued + b.queued, rows: a.rows + b.rows };
+  return {
+    handled: a.handled + b.handled,
+    busyMs: a.busyMs + b.busyMs,
+    blockingMs: a.blockingMs + b.blockingMs,
+    queued: a.queued + b.queued,
+    rows: a.rows + b.rows,
+  };
+}
+
+/** A supervisor or a pool counts the messages below it. A pool is as busy as its mean worker. */
+function includeDescendants({ kind, pool }: ActorRow, own: Sample, subtree: Sums): Sample {
+  if (kind === "worker" || kind === "group") return own;
+  const { handled, queued, busyMs, blockingMs } = subtree;
+  const size = Math.max(1, pool?.size ?? 1);
+  return {
+    ...own,
+    handled,
+    queued,
+    ...pool && { busyMs: busyMs / size, blockingMs: blockingMs / size },
+  };
 }
 
 function workSince(now: Work, before: Work = NO_SAMPLE): Work {

@@ -2,6 +2,7 @@
 
 import type { ExitReason, SystemEvent } from "../mod.ts";
 import { listLocations } from "../runtime/core/stack_frames.ts";
+import { wasTerminated } from "../runtime/core/thread_management/thread_manager.ts";
 import { formatDuration } from "../util/units.ts";
 import { pluralize } from "../util/text.ts";
 import { describeError, truncate } from "./plain_data.ts";
@@ -191,15 +192,20 @@ export class IncidentLog {
 function describeFailure(
   reason: ExitReason | undefined,
 ): ReturnType<typeof describeError> | undefined {
+  // The stack of an injected crash shows only how troupe terminates a thread.
+  const describe = (error: unknown): ReturnType<typeof describeError> => ({
+    ...describeError(error),
+    ...wasTerminated(reason!) && { stack: undefined },
+  });
   switch (reason?.kind) {
     case "error":
-      return describeError(reason.error);
+      return describe(reason.error);
     case "killed":
       return { summary: "The actor was killed", stack: undefined };
     case "nodedown": {
       const exited = `Thread ${reason.node} exited`;
       if (reason.cause === undefined) return { summary: exited, stack: undefined };
-      const { summary, stack } = describeError(reason.cause);
+      const { summary, stack } = describe(reason.cause);
       return { summary: `${exited}. ${summary}`, stack };
     }
     default:

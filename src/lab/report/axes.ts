@@ -86,6 +86,10 @@ function linearScale(least: number, most: number, from: number, to: number): Sca
 /** `magnitude` chooses the suffix, so that all ticks of a linear axis can share it. */
 function formatTick(value: number, magnitude: number): string {
   const round = (number: number): number => Number(number.toPrecision(6));
+  // A longer label would not fit beside the axis.
+  if (value !== 0 && String(Math.abs(round(value))).length > 6 && magnitude < 1) {
+    return round(value).toExponential();
+  }
   if (value === 0 || magnitude < 1e4) return String(round(value));
   return magnitude >= 1e6 ? `${round(value / 1e6)}M` : `${round(value / 1e3)}k`;
 }

@@ -63,7 +63,7 @@ export function renderStepChart(
     .map((name) => ({ name, style: styleOf(name) }));
   const areas = shades.filter(({ from }) => from < end).map(({ from, to, name }) =>
     html`
-      <rect class="shade" fill="${FAULT_COLOR}" fill-opacity="0.15" x="${px(at(from))}" y="${y1}"
+      <rect class="shade" fill="${FAULT_COLOR}" x="${px(at(from))}" y="${y1}"
         width="${px(Math.max(MIN_SHADE_PX, at(to) - at(from)))}" height="${y0 - y1}">
         <title>${name}</title>
       </rect>
@@ -82,7 +82,8 @@ export function renderStepChart(
   const notes = areas.length > 0 ? ["Shaded areas mark faults."] : [];
   return renderPanel(
     { title, x, y, series: keys, notes, csv },
-    areas,
+    // The opacity of a group does not add up where faults overlap.
+    areas.length > 0 && html`<g opacity="0.15">${areas}</g>`,
     html`<g stroke-opacity="${lines.length > MAX_OPAQUE_LINES ? 0.4 : 1}">${lines}</g>`,
   );
 }

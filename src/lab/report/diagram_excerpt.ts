@@ -74,7 +74,7 @@ export function selectExcerpt(
 
 /**
  * Sorts steps by their distance from the focus or from a fault, which is the number of steps in
- * between. If a run has few faults, they all come first.
+ * between. The steps that explain the failure come first, and then the faults if there are few.
  */
 function rankSteps(steps: readonly Step[], focus: number): Step[] {
   const all = addArrivals(steps);
@@ -86,7 +86,8 @@ function rankSteps(steps: readonly Step[], focus: number): Step[] {
     all.find(({ t }) => t >= focus) ?? all.at(-1);
   const reaches = measureReaches(all);
   const costOf = (step: Step): number => {
-    if (step === center || faults.includes(step)) return 0;
+    if (step === center || step.explainsFailure) return -1;
+    if (faults.includes(step)) return 0;
     const [from, to] = [positions.get(step)!, positions.get(step.message?.arrival ?? step)!];
     const distanceTo = (anchor: Step): number =>
       1 + Math.max(0, from - positions.get(anchor)!, positions.get(anchor)! - to);

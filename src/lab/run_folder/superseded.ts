@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { RUN_FILES } from "./layout.ts";
 import { listRuns, type RunFolder } from "./read.ts";
 
+export const SUPERSEDED_NOTE = "A later troupe fuzz found no failure.";
+
 /**
  * Marks the newest run below `root`, if an earlier fuzz of the same system saved it.
  *
@@ -15,7 +17,7 @@ export async function markSuperseded(root: string, system: string | undefined): 
   const [run] = await listRuns(root);
   if (run === undefined || await run.inputs() !== undefined) return;
   if ((await run.verdict())?.verdict !== "fail" || (await run.schedule()).system !== system) return;
-  await writeFile(join(run.path, RUN_FILES.superseded), "A later troupe fuzz found no failure.\n");
+  await writeFile(join(run.path, RUN_FILES.superseded), `${SUPERSEDED_NOTE}\n`);
 }
 
 export function isSuperseded(run: RunFolder): boolean {

@@ -5,6 +5,7 @@ import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
 import type { ActorSystem } from "../../actors/runtime/mod.ts";
 import { formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
 import { isError } from "../../actors/util/is_error.ts";
+import { readMessage } from "./actor_errors.ts";
 
 /**
  * Returns a listener that passes events on to `emit` with the actor's name in `data.actor`. The
@@ -60,9 +61,9 @@ function toJson(key: string, value: unknown): unknown {
   const { kind } = Object(value) as Partial<Record<string, unknown>>;
   if (key === "reason" && typeof kind === "string") {
     const why = findError(value);
-    return why ? `${kind as ExitReason["kind"]}: ${why.message}` : kind;
+    return why ? `${kind as ExitReason["kind"]}: ${readMessage(why)}` : kind;
   }
-  if (isError(value)) return value.message;
+  if (isError(value)) return readMessage(value);
   try {
     JSON.stringify(value);
     return value;

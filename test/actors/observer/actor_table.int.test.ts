@@ -18,6 +18,7 @@ import {
   describeNote,
   listLosses,
 } from "../../../src/actors/observer/describe.ts";
+import { DeadThreads } from "../../../src/actors/observer/dead_threads.ts";
 import { ObservedHistory } from "../../../src/actors/observer/history.ts";
 import { listVisible } from "../../../src/actors/observer/visible_actors.ts";
 import type { ActorRow } from "../../../src/actors/observer/protocol.ts";
@@ -329,4 +330,37 @@ test("the tree keeps the row of a child that is stopped", async () => {
   assert.deepEqual(await listStates(), ["a stopped", "b idle"]);
   await ask.restartChild("a");
   assert.deepEqual(await listStates(), ["a idle", "b idle"]);
+});
+
+test("a group keeps the keys and the work of a thread that has died", async (t) => {
+  const dead = new DeadThreads();
+  const system = await startMeasured(t, {
+    threads: { carts: { size: 2 } },
+    onEvent: (event) => dead.add(event),
+  });
+  await system.spawn(
+    supervisor({}, [keyed({ name: "cart", start: stuckModule, placement: { pool: "carts" } })]),
+  );
+  const cart = (key: number) => system.registry.via<{ ping(): void }>(`cart/${key}`);
+  const read = async () => {
+    const rows = new ActorTable().update(dead.complete(await (system as HostedSystem).survey([])));
+    const { group, handled, crashes } = rows.find(({ label }) => label === "cart/*")!;
+    return { ...group!, handled, crashes };
+  };
+  for (let key = 0; key < 30; key++) await cart(key).ask.ping();
+  const before = await read();
+  // No survey sees these keys before their thread dies.
+  for (let key = 30; key < 40; key++) await cart(key).ask.ping();
+  const { nodes } = await system.inspect();
+  const { node, actors } = nodes.find(({ actors }) =>
+    actors.some(({ name }) => name === "cart/0")
+  )!;
+  const lost = actors.filter(({ keyed }) => keyed).length;
+  system.terminate(node);
+  const after = await eventually("the exit of the keys", async () => {
+    const counts = await read();
+    return counts.running < 40 && counts;
+  });
+  assert.deepEqual([after.running, after.exited, after.crashes], [40 - lost, lost, lost]);
+  assert.ok(after.handled >= before.handled);
 });

@@ -169,3 +169,13 @@ test("a search lists an exact match first, and says that a group has further mat
   assert.match(search("cart/1")[1] ?? "", /^Only the first matches in cart\/\*/);
   assert.deepEqual(search("cart/105"), ["cart/105", undefined]);
 });
+
+test("a pool is as busy as the mean of its workers", () => {
+  const history = new ObservedHistory();
+  const pool = { size: 2 } as never;
+  for (const at of [0, 1_000]) {
+    const workers = [1, 0.5].map((share, i) => row(`w${i}`, { depth: 1, busyMs: share * at }));
+    history.add({ threads: [], at, actors: [row("pool", { kind: "pool", pool }), ...workers] });
+  }
+  assert.deepEqual(history.actors[0]!.series.busy, [0.75]);
+});

@@ -97,6 +97,8 @@ test("the seeds after a failed start run, and the failure replays", async () => 
   await start(dir, "run calm.yaml --set params.file=throwing --runs 3").ended;
   const results = await (await findRun(dir.path, "latest")).results();
   assert.deepEqual(results.map(({ verdict }) => verdict), ["fail", "pass", "pass"]);
+  const traced = await (await findRun(dir.path, "latest")).tracedSeeds();
+  assert.deepEqual(traced, ["1"], "the report can show what was logged before the failure");
   const { code, output } = await start(dir, "replay latest").ended;
   assert.equal(code, 1);
   assert.match(output, /run-completes: .*no peers.*\nidentical/);

@@ -3,6 +3,12 @@ import { join, resolve } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { moduleUrl } from "../../../src/actor.ts";
+import { StartFailedError, toError } from "../../../src/actors/mod.ts";
+import {
+  createAbortedResult,
+  type RunAbortedError,
+} from "../../../src/lab/core/results/aborted_run.ts";
+import { explainFailedStart } from "../../../src/lab/system/failed_start.ts";
 import { FuzzCoverage } from "../../../src/cli/lab/fuzz_coverage.ts";
 import { parseScenario, runSchedule, summarise } from "../../../src/lab.ts";
 import { ActorErrors, describeError, findPlace } from "../../../src/lab/system/actor_errors.ts";
@@ -183,4 +189,25 @@ test("the details of an error list its callers and its causes", () => {
     "Error: outer\n  at a.js:3:1\nCaused by RangeError: inner\n  at a.js:1:1\n  at a.js:2:1",
   );
   assert.equal(errors.trace(withStack(new Error("alone"), 3)), undefined);
+});
+
+test("the details of an error list its inner errors, and the fields of a thrown object", () => {
+  const errors = new ActorErrors("/system.js");
+  const all = new AggregateError([new RangeError("first"), { code: 7 }], "all failed");
+  assert.match(errors.trace(all)!, /Inner error 1 of 2: RangeError: first[^]*2 of 2: { ?code: 7/);
+  assert.match(describeError(toError({ code: 42 })), /thrown: { ?code: 42/);
+});
+
+test("a failed start has the causes and places of its error", () => {
+  const error = new Error("no config", { cause: new TypeError("bad port") });
+  const aborted = explainFailedStart(
+    new StartFailedError("s1", error),
+    fileURLToPath(import.meta.url),
+  );
+  const run = { seed: "1", mode: "sim", tookMs: 0 } as const;
+  const { checks } = createAbortedResult({} as never, run, (aborted as RunAbortedError).abort);
+  assert.match(
+    checks[0]!.details!,
+    /no config\n  at actor_errors[^]*Caused by TypeError: bad port/,
+  );
 });

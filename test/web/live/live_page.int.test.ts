@@ -56,6 +56,24 @@ async function statusOf(address: string, headers: Record<string, string>): Promi
 const skip = ON_WINE && "fetch() cannot connect under Wine";
 
 describe("the web UI server", { skip }, () => {
+  it("withdraws a download that its peer has not answered, and no other", async () => {
+    const signals = new Map<unknown, AbortSignal>();
+    await using page = await opened((_method, { name }, options) => {
+      const signal = options!.signal!;
+      signals.set(name, signal);
+      return once(signal, "abort").then(() => signal.throwIfAborted());
+    });
+    const ask = (method: string, name: string) =>
+      asked(page.address, { method, params: { peer: "peer-1", file: "f", name } });
+    const [first, second] = [ask("peer.download", "a"), ask("peer.download", "b")];
+    await eventually("both requests", () => signals.size === 2);
+    await ask("withdraw", "a");
+    assert.match(JSON.stringify(await first), /"code":"aborted"/);
+    assert.equal(signals.get("b")!.aborted, false);
+    await ask("withdraw", "b");
+    await second;
+  });
+
   it("serves the page with a policy that allows only its own scripts", async () => {
     await using page = await opened();
     const answer = await fetch(page.address);

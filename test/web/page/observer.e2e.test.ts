@@ -33,13 +33,14 @@ test("the observer crashes actors of the example service, and shows the restart 
   const incidents = page.getByRole("region", { name: "Crashes and restarts" });
   for (const name of ["quota", "thumbnails/0"]) {
     await rowOf(page, name).click();
-    await page.getByRole("button", { name: `Crash ${name}` }).click();
+    await page.getByRole("button", { name: `Crash ${name}` }).dblclick();
     await incidents.getByText(`${name} crashed`).waitFor();
     await incidents.getByText(`The supervisor restarts ${name}`).waitFor();
     await rowOf(page, name).getByText("1 restart", { exact: true }).waitFor();
   }
-  assert.match(await incidents.locator("pre").innerText(), /thread was terminated\n\s+at /);
+  assert.equal(await incidents.locator("pre").count(), 0, "an injected crash has no stack");
   await page.getByText("2 crashes").waitFor();
+  assert.equal(await incidents.locator(".repeats").count(), 0, "a double click injects one crash");
 
   assert.deepEqual(await barriersOf(page), []);
   await page.setViewportSize({ width: 390, height: 844 });

@@ -113,7 +113,7 @@ test(
       await page.getByRole("dialog", { name: "Heartbeat" }).getByText(`to ${peer}, epoch 1`)
         .waitFor();
       await press(page, deed);
-      await says(page, "still leads");
+      await says(page, `A message is ${deed === "Drop" ? "dropped" : "delayed"}.`);
     }
     await page.getByRole("button", { name: /^peer-2/ }).click();
     await page.getByRole("dialog", { name: "peer-2" }).getByRole("button", { name: "Pause" })

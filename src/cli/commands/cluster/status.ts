@@ -20,6 +20,7 @@ import { timerSettingsOf } from "../../control/cli_cluster.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { jsonLine } from "../../text/json.ts";
 import { formatRefused, progressLine } from "../../text/files.ts";
+import { formatStarts } from "../../text/starts.ts";
 import { formatTable } from "../../text/columns.ts";
 import type { WatchOption } from "../../terminal/watch.ts";
 import { addWatchOption, watch } from "../../terminal/watch.ts";
@@ -159,7 +160,7 @@ function formatStatusTable(
       (up ? tracker : undefined) ?? "-",
       up ? String(status?.files ?? "?") : "-",
       up ? String(status?.transfers.length ?? "?") : "-",
-      up ? String(status?.incarnation ?? "?") : "-",
+      up ? (status === undefined ? "?" : formatStarts(status)) : "-",
       ...showsSent ? [up ? formatSent(status?.bytesSent) : "-"] : [],
     ]),
   );

@@ -23,3 +23,17 @@ export async function checkWritable(path: string, content: string): Promise<void
     });
   }
 }
+
+/**
+ * Like {@linkcode checkWritable}, for an HTML page.
+ *
+ * @throws UsageError also if the page would replace a file of another kind, such as a scenario
+ */
+export async function checkPageFile(path: string, content: string): Promise<void> {
+  await checkWritable(path, content);
+  const existing = statSync(path, { throwIfNoEntry: false });
+  if (/\.html?$/i.test(path) || !existing?.isFile() || existing.size === 0) return;
+  throw new UsageError(`Cannot write the ${content}: ${path} exists, and is not an .html file`, {
+    hint: "Choose a name that ends in .html with --out, or delete the file first.",
+  });
+}

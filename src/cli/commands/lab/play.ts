@@ -12,6 +12,7 @@ import { resolveUserPath } from "../../paths.ts";
 import { integerParser } from "../../parser/parse_options.ts";
 import { jsonLine } from "../../text/json.ts";
 import type { CliCommand } from "../command.ts";
+import { checkPageFile } from "./output_file.ts";
 import { RUN_ARGUMENT_HELP } from "./run_argument.ts";
 
 /**
@@ -65,6 +66,7 @@ export const play: CliCommand = {
     const { playPage } = await import("../../../web/page/write_page.ts");
     const start = await loadRunSpec(io.cwd, args[0], seed);
     const path = resolveUserPath(io.cwd, out ?? DEFAULT_PAGE_FILE);
+    await checkPageFile(path, "page");
     const page = await playPage(start, site === undefined ? {} : { site });
     await writeWhole(path, page);
     const opened = out === undefined && await io.open(path);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { findFailedSetting } from "../../../lab/run_folder/matrix.ts";
 import { findLogs, findRun, listRuns, RunNotFoundError } from "../../../lab/run_folder/read.ts";
-import { isSuperseded } from "../../../lab/run_folder/superseded.ts";
+import { isSuperseded, SUPERSEDED_NOTE } from "../../../lab/run_folder/superseded.ts";
 import type { ReportFacts } from "../../../web/page/report/mod.ts";
 import { writeReport, writeReportOfLogs } from "../../../web/page/report/mod.ts";
 import { UsageError } from "../../errors.ts";
@@ -14,7 +14,7 @@ import { resolveUserPath } from "../../paths.ts";
 import { jsonLine } from "../../text/json.ts";
 import { VERSION } from "../../../actors/util/version.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
-import { checkWritable } from "./output_file.ts";
+import { checkPageFile } from "./output_file.ts";
 import { requireResults, RUN_ARGUMENT_HELP } from "./run_argument.ts";
 
 export const report: CliCommand = {
@@ -63,9 +63,9 @@ async function runReport(
       hint: `To report the failure of an earlier fuzz, run troupe report ${newest.id}.`,
     });
   }
-  if (out !== undefined) await checkWritable(resolveUserPath(io.cwd, out), "report");
+  if (out !== undefined) await checkPageFile(resolveUserPath(io.cwd, out), "report");
   for (const name of which) {
-    const path = await writeNamedReport(io.cwd, name, {
+    const path = await writeNamedReport(io, name, {
       ...(out !== undefined && { path: resolveUserPath(io.cwd, out) }),
       ...(title !== undefined && { title }),
       // A path to troupe on this machine is of no use to the report's readers.
@@ -83,7 +83,7 @@ async function runReport(
 
 /** `name` is a saved run, or else a cluster with logs. Returns the path of the report. */
 async function writeNamedReport(
-  cwd: string,
+  { cwd, stderr }: CommandContext["io"],
   name: string,
   how: ReportFacts & { readonly path?: string },
 ): Promise<string> {
@@ -93,6 +93,7 @@ async function writeNamedReport(
     // the last of those runs. If one of the combinations failed, report on that run instead.
     const run = name === "latest" ? await findFailedSetting(named) ?? named : named;
     await requireResults(run);
+    if (isSuperseded(run)) stderr.write(`${run.id}: ${SUPERSEDED_NOTE}\n`);
     return await writeReport(run, how);
   } catch (error) {
     const logs = error instanceof RunNotFoundError ? await findLogs(cwd, name) : undefined;

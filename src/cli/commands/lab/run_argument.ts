@@ -20,12 +20,12 @@ export function getRunArgument(args: readonly string[]): string {
   return args[0] ?? "latest";
 }
 
-/** @throws UsageError if the run was interrupted before its first result */
+/** @throws UsageError if the run has no result yet */
 export async function requireResults(folder: RunFolder): Promise<RunResult[]> {
   const results = await folder.results();
   if (results.length > 0) return results;
   throw new UsageError(
-    `${folder.id} has no results because it was interrupted before its first seed finished`,
+    `${folder.id} has no results. Its first seed is still running, or was interrupted`,
   );
 }
 

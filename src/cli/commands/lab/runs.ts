@@ -84,7 +84,7 @@ export const runs: CliCommand = {
       }
       rows.push([
         folder.id,
-        verdict === undefined ? "interrupted" : formatVerdict(verdict.verdict, out).trim(),
+        verdict === undefined ? "unfinished" : formatVerdict(verdict.verdict, out).trim(),
         plan?.mode ?? "",
         plan === undefined ? "" : await formatRunCount(folder, plan.seeds.length),
         printable(plan?.matrix?.scenario ?? schedule.name),

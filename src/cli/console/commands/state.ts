@@ -6,6 +6,7 @@ import { codeOf, ConsoleError } from "../../errors.ts";
 import { formatBytes, formatPercent } from "../../../actors/util/units.ts";
 import { pluralize, printable } from "../../../actors/util/text.ts";
 import { formatTable } from "../../text/columns.ts";
+import { formatStarts } from "../../text/starts.ts";
 import { completedFraction, formatRefused, formatTransferName } from "../../text/files.ts";
 import { formatInspection } from "../../text/tree.ts";
 import { formatRelaySuffix } from "../../machines.ts";
@@ -201,6 +202,6 @@ function formatPeerStatus(status: PeerStatus): string {
     ["transfers", status.transfers.map(formatTransferName).join(", ") || "none"],
   );
   if (status.bytesSent) facts.push(["sent", formatBytes(status.bytesSent)]);
-  facts.push(["starts", String(status.incarnation)]);
+  facts.push(["starts", formatStarts(status)]);
   return [status.id, ...facts.map(([key, value]) => `  ${key.padEnd(10)} ${value}`)].join("\n");
 }

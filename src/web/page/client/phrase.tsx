@@ -15,6 +15,8 @@ export function Phrase({ text }: { readonly text: string }): JSX.Element {
 /** Shows why an action failed, if it did. It belongs beside the control that caused the action. */
 export function Problem({ text }: { readonly text: string | undefined }): JSX.Element | null {
   if (!text) return null;
-  const lines = text.split("\n").map(printable).join("\n");
-  return <p key={text} class="problem" role="alert" tabindex={0}>{lines}</p>;
+  // A quoted line and the carets below it align only in a fixed-width font, and without wrapping.
+  const parts = text.split("\n").map(printable).join("\n").split(/^(.*\n[ |]*\^+$\n?)/m)
+    .map((part, i) => i % 2 === 0 ? part : <code key={i}>{part}</code>);
+  return <p key={text} class="problem" role="alert" tabindex={0}>{parts}</p>;
 }

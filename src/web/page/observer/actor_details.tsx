@@ -10,12 +10,13 @@ import {
   describeSlowest,
   describeWait,
   listShards,
+  shortenPaths,
 } from "../../../actors/observer/describe.ts";
 import { recentMean, type TrackedActor } from "../../../actors/observer/history.ts";
 import type { ActorRow, Snapshot } from "../../../actors/observer/protocol.ts";
 import { Chart } from "./chart.tsx";
 import { listDurable, StoredData } from "./durable_keys.tsx";
-import { formatRate, shortenPaths } from "./format.ts";
+import { formatRate } from "./format.ts";
 import { ThreadBadge } from "./resources.tsx";
 import type { ObserverStore } from "./store.ts";
 
@@ -186,7 +187,9 @@ function CrashButton(
       </p>
     );
   }
-  const crash = (): void => {
+  const crash = ({ detail: clicks }: MouseEvent): void => {
+    // A double click injects one crash.
+    if (clicks > 1) return;
     setError(undefined);
     store.crash(id!).catch((error: Error) => setError(printable(error.message)));
   };

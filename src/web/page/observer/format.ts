@@ -21,9 +21,3 @@ export function formatLatest(values: readonly number[], format: (value: number) 
   const latest = values.at(-1);
   return latest === undefined ? "–" : format(latest);
 }
-
-/** Removes the program's folder from the paths in a stack trace. */
-export function shortenPaths(stack: string, folder: string): string {
-  const path = folder.replaceAll("\\", "/").replace(/^\/|\/$/g, "");
-  return path === "" ? stack : stack.replaceAll(`file:///${path}/`, "").replaceAll(`/${path}/`, "");
-}

@@ -3,10 +3,10 @@
 import { formatCount } from "../../../actors/util/units.ts";
 import type { JSX } from "preact";
 import { printable } from "../../../actors/util/text.ts";
+import { shortenPaths } from "../../../actors/observer/describe.ts";
 import { clockTime } from "../../../actors/observer/time_of_day.ts";
 import { HISTORY_MS } from "../../../actors/observer/history.ts";
 import type { Incident, Snapshot } from "../../../actors/observer/protocol.ts";
-import { shortenPaths } from "./format.ts";
 
 /** The stack traces of this many of the latest incidents are expanded. */
 const MAX_EXPANDED_STACKS = 3;

@@ -13,6 +13,7 @@ import {
   findSeedBeyondThreshold,
   findSeedWithError,
 } from "../../../lab/run_folder/seed_to_inspect.ts";
+import { isSuperseded, SUPERSEDED_NOTE } from "../../../lab/run_folder/superseded.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
 import { type Schedule, writeYaml } from "../../../lab/scenario/mod.ts";
 import { findWorstSeed } from "../../../lab/summary/summarise.ts";
@@ -88,7 +89,7 @@ async function loadReportInput(
   return {
     schedule: title === undefined ? schedule : { ...schedule, name: title },
     results,
-    notes,
+    notes: isSuperseded(folder) ? [SUPERSEDED_NOTE, ...notes ?? []] : notes,
     verdict: verdict.verdict,
     thresholds: verdict.thresholds,
     planned: verdict.seeds.length,

@@ -67,6 +67,7 @@ export const REPORT_STYLE: string = `
 #peers td:has(svg) { white-space: normal; }
 .history { max-height: 32rem; overflow: auto; }
 .history table td { border: 0; padding-block: 0; font-size: 0.8rem; }
+.history td:last-child { white-space: pre-wrap; }
 tr.culprit { background: var(--tint); scroll-margin-top: 16rem; }
 
 /* Charts */

@@ -130,7 +130,7 @@ describe("saved runs", () => {
     for (const command of ["replay", "report", "shrink", "compare"]) {
       const { code, stderr } = await run([command, "latest"], { cwd });
       assert.equal(code, 2);
-      assert.match(stderr, /interrupted before its first seed finished/, command);
+      assert.match(stderr, /first seed is still running, or was interrupted/, command);
     }
     const csv = await run(["export", "latest"], { cwd });
     assert.deepEqual([csv.code, csv.stdout.trim().split("\n").length], [0, 1]);

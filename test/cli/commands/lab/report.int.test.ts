@@ -6,6 +6,7 @@ import { gunzipSync } from "node:zlib";
 import { test } from "node:test";
 import { TraceFile } from "../../../../src/lab/run/trace_file.ts";
 import { RunFolderWriter } from "../../../../src/lab/run_folder/mod.ts";
+import { markSuperseded } from "../../../../src/lab/run_folder/superseded.ts";
 import { LINES, sampleInput } from "../../../lab/report/sample.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
 import { run } from "../../fake_io.ts";
@@ -170,4 +171,36 @@ test("troupe report builds a report from the logs of a manually run cluster", as
   assert.match(text, /2 peers on real threads, controlled manually/);
   assert.match(text, /1\s+peer-1\s+0\.090 s\s+0\.201 s/);
   assert.match(text, /2\s+peer-1\s+3\.09[56] s/);
+});
+
+test("troupe report and troupe play do not overwrite a file that is not a page", async () => {
+  await using dir = await tempDir();
+  await keep(dir.path);
+  await dir.write("scenario.yaml", "scenario: mine\n");
+  for (const command of ["report", "play"]) {
+    const { code, stderr } = await run([command, "-o", "scenario.yaml"], { cwd: dir.path });
+    assert.equal(code, 2);
+    assert.match(stderr, /scenario\.yaml exists, and is not an \.html file/);
+  }
+  assert.equal(await readFile(join(dir.path, "scenario.yaml"), "utf8"), "scenario: mine\n");
+});
+
+test("troupe report latest says that a later fuzz found no failure", async () => {
+  await using dir = await tempDir();
+  await keep(dir.path);
+  await markSuperseded(dir.path, undefined);
+  const { stdout, stderr } = await run(["report", "latest"], { cwd: dir.path });
+  for (const text of [stderr, await readFile(stdout.trim(), "utf8")]) {
+    assert.ok(text.includes("A later troupe fuzz found no failure."));
+  }
+});
+
+test("troupe report does not call a run stopped while it is still running", async () => {
+  await using dir = await tempDir();
+  const { schedule, results } = sampleInput(2);
+  await using writer = RunFolderWriter.create(dir.path, schedule, { now: new Date() });
+  assert.match((await run(["report"], { cwd: dir.path })).stderr, /still running/);
+  writer.result(results[0]!);
+  const { stdout } = await run(["report"], { cwd: dir.path });
+  assert.ok((await readFile(stdout.trim(), "utf8")).includes("still running after 1 run"));
 });
