@@ -26,7 +26,8 @@ export const checks = { answers: async (run) => await run.registry.via("n").ask.
 const SUBMISSIONS = {
   correct: "return { get: () => 42 };",
   wrong: "return { get: () => 41 };",
-  throwing: 'if (seed === "1") throw new Error("no peers"); return { get: () => 42 };',
+  throwing:
+    'if (seed === "1") throw (console.log("seeking"), new Error("no peers")); return { get: () => 42 };',
   unparsable: "return { get: ) };",
   looping: "return { get() { for (;;); } };",
   livelock:
@@ -97,8 +98,8 @@ test("the seeds after a failed start run, and the failure replays", async () => 
   await start(dir, "run calm.yaml --set params.file=throwing --runs 3").ended;
   const results = await (await findRun(dir.path, "latest")).results();
   assert.deepEqual(results.map(({ verdict }) => verdict), ["fail", "pass", "pass"]);
-  const traced = await (await findRun(dir.path, "latest")).tracedSeeds();
-  assert.deepEqual(traced, ["1"], "the report can show what was logged before the failure");
+  await start(dir, "report --out report.html").ended;
+  assert.ok((await readFile(join(dir.path, "report.html"), "utf8")).includes("logs seeking"));
   const { code, output } = await start(dir, "replay latest").ended;
   assert.equal(code, 1);
   assert.match(output, /run-completes: .*no peers.*\nidentical/);
@@ -158,11 +159,11 @@ test("a killed experiment never passes, and shows its thresholds and missing run
     assert.equal(shown.code, 3);
     assert.match(shown.output, new RegExp(`verdict +${verdict} +stopped after 2 of 9 runs`));
     assert.equal(/FAIL +value\.max < 5/.test(shown.output), verdict === "FAIL");
-    assert.match((await start(dir, "runs").ended).output, /interrupted +sim +2 of 9/);
+    assert.match((await start(dir, "runs").ended).output, /unfinished +sim +2 of 9/);
     const folder = await findRun(dir.path, "latest");
     const readReport = async () => await readFile(await writeReport(folder), "utf8");
     const report = await readReport();
-    assert.match(report, /Stopped after 2 of 9 runs/);
+    assert.match(report, /Killed or still running after 2 of 9 runs/);
     assert.match(report, /of 2 settings/);
     assert.doesNotMatch(report, /class="verdict pass"/);
     // Earlier releases saved no plan.

@@ -208,6 +208,6 @@ test("a failed start has the causes and places of its error", () => {
   const { checks } = createAbortedResult({} as never, run, (aborted as RunAbortedError).abort);
   assert.match(
     checks[0]!.details!,
-    /no config\n  at actor_errors[^]*Caused by TypeError: bad port/,
+    /no config\n +at actor_errors[^]*Caused by TypeError: bad port/,
   );
 });
