@@ -6,8 +6,8 @@ import { checkNumber, checkSpelling } from "../validate.ts";
 
 /**
  * Exponential backoff between restarts, modelled on Pekko's `BackoffSupervisor`. Restart n, counted
- * from 0, waits `min(max, min * 2 ** n)` milliseconds plus random jitter. Every restart still
- * counts toward the supervisor's restart limit (`intensity`).
+ * from 0, waits `min(max, min * 2 ** n)` milliseconds plus random jitter. A delayed restart
+ * counts toward the supervisor's restart limit (`intensity`) like any other.
  */
 export interface Backoff {
   /** The delay before the first restart, in milliseconds. Must be greater than 0. */
