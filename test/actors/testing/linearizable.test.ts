@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { findViolation, type Violation } from "../../../src/actors/testing/linearization_search.ts";
 import { costly } from "../../support/costly.ts";
 import fc from "../../support/fast_check.ts";
 import type { Model, Operation } from "../../../src/testing.ts";
@@ -203,6 +204,32 @@ describe("assertLinearizable()", () => {
     const judged = () => assertLinearizable(operations, counter(), { trials: 10_000 });
     assert.throws(judged, HistoryTooHardError);
     assert.throws(judged, /10000 trials.*41 operations \(40 without a reply\)/);
+  });
+
+  it("passes a correct history whose states exceed the trial limit, but no wrong one", () => {
+    const append = (list: number[], item: number) => ({
+      state: [...list, item],
+      answer: list.length,
+    });
+    const model = { initial: [], operations: { append } };
+    // The operations of each pair overlap, and reply in the opposite order of their effects.
+    const appends = Array.from(
+      { length: 600 },
+      (_, i) => op("x", "append", [i], i - i % 2, i - i % 2 + 1.5 - i % 2, i),
+    );
+    const check = (last) => assertLinearizable([...appends, last], model, { trials: 20_000 });
+    check(op("y", "append", [0], 700, 701, 600));
+    assert.throws(() => check(op("y", "append", [0], 700, 701, 599)), HistoryTooHardError);
+  });
+
+  it("finds a late wrong reply within the trials of a few searches", () => {
+    const adds = Array.from({ length: 2_000 }, (_, i) => op("x", "add", [1], i, i + 0.5, i + 1));
+    let steps = 0;
+    const add = (n: number, by: number) => (steps++, { state: n + by, answer: n + by });
+    const wrong = adds.with(1_900, { ...adds[1_900]!, answer: 0 });
+    const found = findViolation(wrong, { initial: 0, operations: { add } }, { trials: 1e6 });
+    assert.deepEqual((found as Violation).right, [1_901]);
+    assert.ok(steps < 3 * adds.length, `${steps} steps`);
   });
 
   it("counts the orders that it keeps in memory toward the trial limit", () => {

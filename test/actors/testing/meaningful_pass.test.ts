@@ -134,8 +134,11 @@ describe("assertLinearizable()", () => {
 
   it("counts a step with a large state as several trials", () => {
     const history = Array.from({ length: 50 }, (_, i) => op("enqueue", [i], i, i + 0.5));
-    assertLinearizable(history, queue(), { trials: 2_000 });
-    assert.throws(() => assertLinearizable(history, queue(Array(500).fill(0)), { trials: 2_000 }), {
+    history.push(op("dequeue", [], 50, 51, "nothing"));
+    assert.throws(() => assertLinearizable(history, queue(), { trials: 4_000 }), {
+      code: "not_linearizable",
+    });
+    assert.throws(() => assertLinearizable(history, queue(Array(500).fill(0)), { trials: 4_000 }), {
       code: "history_too_hard",
     });
   });
