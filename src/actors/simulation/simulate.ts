@@ -15,6 +15,7 @@ import { checkKeys, checkNumber, TIMEOUT } from "../validate.ts";
 import type { SystemFaults } from "../runtime/core/faults/api.ts";
 import type { HostedFaults } from "../runtime/core/faults/system_faults.ts";
 import type { SystemInfo } from "../runtime/core/inspect.ts";
+import { getPlatformHooks } from "./ambient.ts";
 import type { SimulatedSystem, SimulationOptions, WorldControls } from "./api.ts";
 import { calm } from "./nemesis/calm.ts";
 import type { FaultSeries } from "./nemesis/series_setting.ts";
@@ -177,6 +178,7 @@ const GETTERS = new SharedGetters<Internals, Pick<TestWorld, GetterName>>({
  * ```
  */
 export function simulate(options: SimulationOptions = {}): Promise<TestWorld> {
+  getPlatformHooks()?.forgetEditedFiles();
   return createTestWorld(options);
 }
 

@@ -11,6 +11,7 @@ import { runTrial, type SeedTest, type Trial } from "../simulation/search/trial.
 import type { SimulationOptions, TestWorld, ThreadName, TraceEntry } from "../simulation/mod.ts";
 import { WORLD_OPTIONS } from "../simulation/system.ts";
 import { errorMessage } from "../util/is_error.ts";
+import { forgetEditedFiles } from "./virtual/modules/files.ts";
 
 const MAX_LISTED_CRASHES = 10;
 /** Maximum length of each error in the list of failing crash points. */
@@ -173,6 +174,7 @@ export async function everyCrash(
   checkKeys(options, [...WORLD_OPTIONS, "crash", "again", "starts", "from"]);
   const { seed = 1, crash: only, again, starts = true, from, ...world } = options;
   checkCrashOptions(only, again);
+  forgetEditedFiles();
   const fatal: FatalCrash[] = [];
   let givenUp = 0;
   let tries = 0;
@@ -240,7 +242,8 @@ export async function everyCrash(
   // Unlike `everySeed`, do not require each kind of workload operation to succeed at least once.
   // All runs here use the same seed, so an operation that is rejected by chance in one run is
   // rejected in all of them.
-  const gap = only === undefined && checkCoverage({ ...coverage!, required: [] }, {});
+  const gap = only === undefined &&
+    checkCoverage({ ...coverage!, required: [] }, { judgesErrors: true });
   if (gap) throw gap;
   return tries;
 }

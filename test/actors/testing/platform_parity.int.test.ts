@@ -5,26 +5,14 @@ import nodeCrypto from "node:crypto";
 import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { test, type TestContext } from "node:test";
+import { test } from "node:test";
 import timers from "node:timers/promises";
 import { promisify } from "node:util";
-import type { ActorContext } from "../../../src/actor.ts";
 import { actor, fromModule, moduleUrl } from "../../../src/actor.ts";
 import { simulate } from "../../../src/testing.ts";
 import { tempDir } from "../../support/temp_dir.ts";
+import { captureWarnings, inActor } from "./in_actor.ts";
 import type stateful from "./services/stateful.ts";
-
-async function inActor<T>(work: (ctx: ActorContext) => T): Promise<Awaited<T>> {
-  await using world = await simulate({ seed: 1 });
-  const ref = await world.spawn(actor((ctx) => ({ work: () => work(ctx) })));
-  return await ref.with({ timeout: Infinity }).ask.work() as Awaited<T>;
-}
-
-/** Returns a function that returns the warnings since this call. */
-function captureWarnings(t: TestContext): () => string {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  return () => mock.calls.map((call) => String(call.arguments[0])).join("\n");
-}
 
 const invalid = (value: unknown): never => value as never;
 const noop = (): void => {};
@@ -104,10 +92,8 @@ test("promisified, streaming and key-generating calls are reported as not simula
     assert.ok(new CompressionStream("gzip") instanceof CompressionStream);
   });
   await Promise.all(pending);
-  for (
-    const api of ["execFile", "subtle.generateKey", "generateKeyPairSync", "CompressionStream"]
-  ) {
-    assert.ok(warnings().includes(`${api} at `), `${api} is missing from ${warnings()}`);
+  for (const api of ["execFile", "subtle.generateKey", "generateKeyPairSync", "compression.*"]) {
+    assert.match(warnings(), new RegExp(`${api} at `, "i"));
   }
 });
 

@@ -15,6 +15,10 @@ export class CommonFolders {
   constructor(folders: readonly string[], wall: () => number, format?: DiskFormat) {
     this.#folders = folders.map((folder) => folder.length > 1 ? folder.replace(/\/+$/, "") : "");
     this.model = new DiskModel(wall, format);
+    for (const folder of TEMPORARY_FOLDERS) {
+      if (this.holds(folder)) this.model.makeDirectory(folder);
+    }
+    this.model.syncAll();
   }
 
   holds(path: string): boolean {

@@ -133,7 +133,7 @@ export function checkCoverage(
   }
   if (unknown !== undefined) {
     return new InconclusiveError(
-      `All seeds passed, but a fault had no effect. ${describeUnknownTarget(unknown, names)}`,
+      `All runs passed, but a fault had no effect. ${describeUnknownTarget(unknown, names)}`,
     );
   }
   const gap = faultLimits && checkFaults(coverage, faultLimits);

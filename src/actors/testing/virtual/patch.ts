@@ -46,7 +46,7 @@ const wrappers = new WeakSet<object>();
  */
 export function wrapFunction(
   target: object | undefined,
-  name: string,
+  name: string | symbol,
   createWrapper: (real: Fn) => Fn,
 ): void {
   const real: unknown = target && Reflect.get(target, name);
@@ -85,7 +85,16 @@ export function patchFunctions(
   target: object | undefined,
   virtuals: Readonly<Record<string, VirtualImplementation>>,
 ): void {
-  for (const [name, virtual] of Object.entries(virtuals)) {
+  for (const [name, virtual] of Object.entries(virtuals)) patchEach(target, [name], virtual);
+}
+
+/** Gives simulated actors the same virtual implementation for each function in `names`. */
+export function patchEach(
+  target: object | undefined,
+  names: readonly (string | symbol)[],
+  virtual: VirtualImplementation,
+): void {
+  for (const name of names) {
     wrapFunction(target, name, (real) =>
       function (this: unknown, ...args) {
         const environment = ENVIRONMENT.getStore();
@@ -93,4 +102,42 @@ export function patchFunctions(
         return virtual({ environment, real: () => Reflect.apply(real, this, args) }, ...args);
       });
   }
+}
+
+/** Gives simulated actors the virtual implementation of `new target[name]()`. */
+export function patchClass(target: object, name: string, virtual: VirtualImplementation): void {
+  const type = Reflect.get(target, name) as (new (...args: unknown[]) => object) | undefined;
+  if (type === undefined) return;
+  const value = new Proxy(type, {
+    construct(_, args, newTarget) {
+      const environment = ENVIRONMENT.getStore();
+      const real = (): object => Reflect.construct(type, args, newTarget);
+      return environment === undefined ? real() : virtual({ environment, real }, ...args) as object;
+    },
+  });
+  Reflect.defineProperty(target, name, { value, writable: true });
+}
+
+/** Returns the names of the own functions of `target`, excluding classes. */
+export function functionsOf(target: object): string[] {
+  return Object.entries(Object.getOwnPropertyDescriptors(target))
+    .filter(([name, { value }]) =>
+      /^[a-z]/.test(name) && name !== "constructor" && typeof value === "function"
+    )
+    .map(([name]) => name);
+}
+
+/** Passes each value of the getter `prototype[name]` through `replace`. */
+export function wrapGetter<T>(
+  prototype: object,
+  name: string,
+  replace: (real: T) => unknown,
+): void {
+  const real = Object.getOwnPropertyDescriptor(prototype, name)?.get;
+  if (real === undefined) return;
+  Reflect.defineProperty(prototype, name, {
+    get() {
+      return replace(real.call(this));
+    },
+  });
 }

@@ -4,16 +4,16 @@
 import { unescape } from "node:querystring";
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
-import { listLocations } from "../../runtime/core/stack_frames.ts";
+import { isUserLocation, listLocations } from "../../runtime/core/stack_frames.ts";
 import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 import { withStackLimit } from "../../util/stack_limit.ts";
 import { type Fn, onBehalfOf, REAL_CALLER } from "./patch.ts";
 
 /** Number of stack frames to search for the caller's position in user code. */
-const STACK_SEARCH_DEPTH = 50;
-/** Match stack frames of the runtime and of third-party packages, respectively. */
+export const STACK_SEARCH_DEPTH = 50;
 const RUNTIME_FRAME = /(?:\(|at )(?:node|ext):|<anonymous>\)|\(native\)/;
-const LIBRARY_FRAME = /[\\/](?:node_modules|deno[\\/]npm)[\\/]/;
+/** Matches a path inside an installed package. */
+export const LIBRARY_PATH: RegExp = /[\\/](?:node_modules|deno[\\/]npm)[\\/]/;
 /** Matches the stack frames of `promisify` wrappers, which only forward a call. */
 const PROMISIFY_FRAME = /internal\/util[.:]|new Promise /;
 
@@ -27,17 +27,16 @@ export function findCaller(callee: Fn): { isRuntime: boolean; at: string } {
   // Skip the header line and the frame of the wrapper that called `callee`.
   const frames = trace.stack.split("\n").slice(2)
     .filter((frame) => !PROMISIFY_FRAME.test(frame));
-  const others = frames.filter((frame) => !RUNTIME_FRAME.test(frame));
-  const frame = others.find((one) => !LIBRARY_FRAME.test(one)) ?? others[0] ?? "";
-  const line = findSourceLine(frame);
-  return { isRuntime: RUNTIME_FRAME.test(frames[0] ?? ""), at: line ? ` at ${line}` : "" };
+  const at = formatCaller(listLocations(frames.join("\n")));
+  return { isRuntime: RUNTIME_FRAME.test(frames[0] ?? ""), at };
 }
 
-/** Returns the path and line number of a stack frame. */
-function findSourceLine(frame: string): string | undefined {
-  const [location = ""] = listLocations(frame);
+/** Formats the first of `locations` in the user's own code, or else in a library. */
+export function formatCaller(locations: readonly string[]): string {
+  const callers = locations.filter(isUserLocation);
+  const location = callers.find((one) => !LIBRARY_PATH.test(one)) ?? callers[0] ?? "";
   const [, scheme, line] = /^(file:\/\/)?(.+:\d+):\d+$/.exec(location) ?? [];
-  return scheme && line ? unescape(line) : line;
+  return line === undefined ? "" : ` at ${scheme ? unescape(line) : line}`;
 }
 
 /** Node.js and Deno set `_destroyed` on a timer that has fired or was cleared. */

@@ -25,7 +25,7 @@ let lastTimerId = 2 ** 30;
  * The virtual timer handle that `setTimeout`, `setInterval` and `setImmediate` return to a
  * simulated actor.
  */
-class VirtualTimer implements Disposable {
+export class VirtualTimer implements Disposable {
   /**
    * The callback, until the timer is cleared. As in a real handle, this public function keeps the
    * handle from being sent in a message.
@@ -116,7 +116,7 @@ class VirtualTimer implements Disposable {
 }
 
 /** As in Node.js: whole milliseconds, or 1 if the value is out of range. */
-function delayOf(ms: unknown): number {
+export function delayOf(ms: unknown): number {
   // Unlike `Number()`, multiplication throws for a bigint, as Node's timers do.
   const delay = (ms as number) * 1;
   return delay >= 1 && delay <= MAX_TIMER_MS ? Math.trunc(delay) : 1;
@@ -129,6 +129,11 @@ export function scheduleImmediate(
   ...args: unknown[]
 ): Disposable {
   return new VirtualTimer(environment, fn, args, IMMEDIATE_MS);
+}
+
+/** Resolves in a later event of the thread `environment`, or never if that thread exits first. */
+export function nextEvent(environment: SimulatedEnvironment): Promise<unknown> {
+  return wait(environment, IMMEDIATE_MS);
 }
 
 interface TimerOptions {
@@ -156,15 +161,15 @@ function wait(
     if (!ref) timer.unref();
     const abort = (): void => {
       timer.close();
-      reject(abortError(signal));
+      reject(abortError(signal?.reason));
     };
     if (signal?.aborted) abort();
     else signal?.addEventListener("abort", abort, { once: true });
   });
 }
 
-function abortError(signal: AbortSignal | undefined): Error {
-  const error = new Error("The operation was aborted", { cause: signal?.reason });
+export function abortError(cause: unknown, message: string = "The operation was aborted"): Error {
+  const error = new Error(message, cause === undefined ? {} : { cause });
   return Object.assign(error, { name: "AbortError", code: "ABORT_ERR" });
 }
 
@@ -225,7 +230,7 @@ async function* ticks(
       if (due === 0) await new Promise<void>((resolve) => (wake = resolve));
       for (; due > 0; due--) yield value;
     }
-    throw abortError(signal);
+    throw abortError(signal.reason);
   } finally {
     signal?.removeEventListener("abort", onAbort);
   }
@@ -289,9 +294,11 @@ export function patchTime(): void {
     }
   }
   patchFunctions(timersPromises, PROMISES);
+  // On Deno, this property is a separate object with the real functions.
+  Reflect.defineProperty(timers, "promises", { value: timersPromises });
   patchFunctions(timersPromises.scheduler, {
     wait: ({ environment }, ms, options) => sleep(environment, ms, undefined, options),
-    yield: ({ environment }) => wait(environment, IMMEDIATE_MS),
+    yield: ({ environment }) => nextEvent(environment),
   });
   patchFunctions(AbortSignal, {
     timeout({ environment, real }, ms) {

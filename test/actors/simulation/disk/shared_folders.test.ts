@@ -49,6 +49,15 @@ async function startClerks(options = {}) {
   };
 }
 
+describe("the temporary folder", () => {
+  it("exists from the start, and survives a crash", async () => {
+    await using clerks = await startClerks();
+    assert.deepEqual(await clerks.ann.list("/tmp"), []);
+    await clerks.crash("ann");
+    assert.deepEqual(await clerks.ann.list("/tmp"), []);
+  });
+});
+
 describe("a crash in a shared folder", () => {
   it("loses the unsynced files of each thread only when that thread crashes", async () => {
     await using clerks = await startClerks();

@@ -107,13 +107,13 @@ test("I/O that is not simulated names freshModules only at the top level of a mo
   await using dir = await createProject({
     "main.mjs": createMain(),
     "actor.mjs": createActor(
-      'import zlib from "node:zlib"; zlib.createGzip();',
-      "!zlib.createGunzip()",
+      'import fs from "node:fs"; fs.existsSync("a");',
+      "fs.readdirSync('.')",
     ),
   });
   const { stderr } = await runMain(dir);
-  assert.match(stderr, /uses zlib\.createGzip at .* set freshModules: false/);
-  assert.match(stderr, /uses zlib\.createGunzip at .* ctx\.real\(\(\) => \.\.\.\)\.$/m);
+  assert.match(stderr, /uses fs\.existsSync at .* set freshModules: false/);
+  assert.match(stderr, /uses fs\.readdirSync at .* ctx\.real\(\(\) => \.\.\.\)\.$/m);
 });
 
 const COVERED = createActor('function used() { return "used"; }\nfunction unused() {}', "used()");
@@ -139,4 +139,92 @@ test("deno coverage reports on a program that has run copies", {
   assert.equal((await runMain(dir, ["--coverage=coverage"])).stdout, "used\n");
   const { stdout } = await runRuntime(dir, ["coverage", "--include=(main|actor).mjs", "coverage"]);
   assert.match(stdout, /main\.mjs/);
+});
+
+test("a package reads its own files without a warning, and other reads name its line", async () => {
+  await using dir = await createProject({
+    "main.mjs": createMain(),
+    "actor.mjs": createActor('import engine from "./node_modules/engine/index.cjs";', "engine"),
+    "node_modules/engine/engine.bin": "code",
+    "node_modules/engine/index.cjs": `const fs = require("node:fs");
+      module.exports = fs.readFileSync(__dirname + "/engine.bin").length;
+      fs.existsSync("settings.json");`,
+  });
+  const { stdout, stderr } = await runMain(dir);
+  assert.equal(stdout, "4\n");
+  assert.deepEqual(stderr.match(/uses \S+|(?<=engine.)index\.cjs:\d+/g), [
+    "uses fs.existsSync",
+    "index.cjs:3",
+  ]);
+});
+
+test("a hook of the test causes a warning only if a thread's module depends on it", {
+  skip: ON_DENO && "the test uses the hooks of Node.js",
+}, async () => {
+  const setup = `import { registerHooks } from "node:module";
+    registerHooks({ resolve: (name, context, next) => next(name.replace("@/", "./"), context) });`;
+  const run = async (folder: string) => {
+    await using dir = await createProject({
+      "main.mjs": createMain("actor.mjs", setup),
+      "actor.mjs": createActor(`import price from "${folder}/price.mjs";`, "price"),
+      "price.mjs": "export default 5;",
+    });
+    return await runMain(dir);
+  };
+  assert.deepEqual({ ...await run(".") }, { stdout: "5\n", stderr: "" });
+  assert.match((await run("@")).stderr, /hook from registerHooks\(\), which a real worker/);
+});
+
+test("a new world runs the new text of an edited file", async () => {
+  await using dir = await createProject({
+    "main.mjs": `${createMain()}
+      process.getBuiltinModule("node:fs").writeFileSync("price.mjs", "export default 10;");
+      await using next = await simulate({ seed: 1 });
+      console.log(await (await next.spawn(fromModule(new URL("actor.mjs", import.meta.url)))).ask.run());`,
+    "actor.mjs": createActor('import price from "./price.mjs";', "price"),
+    "price.mjs": "export default 5;",
+    "preload.mjs": "",
+  });
+  for (const flags of ON_DENO ? [["-W"]] : [[], ["--import", "./preload.mjs"]]) {
+    await dir.write("price.mjs", "export default 5;");
+    assert.equal((await runMain(dir, flags)).stdout, "5\n10\n");
+  }
+});
+
+test("a thread can add a handler to require.extensions", async () => {
+  await using dir = await createProject({
+    "main.mjs": createMain(),
+    "actor.mjs": createActor('import text from "./text.cjs";', "text"),
+    "text.cjs": `require.extensions[".txt"] = (module, path) => {
+        module.exports = require("node:fs").readFileSync(path, "utf8");
+      };
+      module.exports = String(require("./note.txt"));`,
+    "note.txt": "a note",
+  });
+  assert.deepEqual({ ...await runMain(dir) }, { stdout: "a note\n", stderr: "" });
+});
+
+test("a module with a changing import looks up Math once, and still sees the change", async () => {
+  const setup = `let reads = 0; const { Math } = globalThis;
+    Object.defineProperty(globalThis, "Math", { get: () => (reads++, Math) });
+    globalThis.countReads = (work) => { const before = reads; work(); return reads - before; };`;
+  await using dir = await createProject({
+    "main.mjs": createMain("actor.mjs", setup),
+    "actor.mjs": createActor(
+      'import { level, raise } from "./level.mjs";',
+      "[countReads(() => Math.max(raise(), level)), level].join()",
+    ),
+    "level.mjs": "export let level = 0; export const raise = () => ++level;",
+  });
+  assert.equal((await runMain(dir)).stdout, "0,1\n");
+});
+
+test("a timer function that was saved before troupe/testing loaded causes a warning", async () => {
+  await using dir = await createProject({
+    "saved.mjs": "const saved = setTimeout;\nexport const later = (fn) => void saved(fn, 1);",
+    "main.mjs": `import { later } from "./saved.mjs"; ${IMPORTS}
+      await using world = await simulate({ seed: 1 });
+      await world.spawn(actor(() => (later(() => {}), {})));`,
+  });
+  assert.match((await runMain(dir)).stderr, /real timer at .*saved\.mjs:2, .* global setTimeout/);
 });

@@ -47,6 +47,18 @@ export type CompiledModule = (surroundings: Surroundings) => () => unknown;
 /** Lets code that a module passes to `eval` or `Function` use the runtime's `import()`. */
 const IMPORT_OPTIONS = { importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER };
 
+/**
+ * Inside `with`, each use of a global is a slow lookup. A module therefore gets its own constants for
+ * these globals, which hot loops use and tests do not replace.
+ */
+const FIXED_GLOBALS: readonly string[] = [
+  ...["undefined", "NaN", "Infinity", "isNaN", "isFinite", "parseInt", "parseFloat"],
+  ...["Math", "JSON", "Reflect", "Atomics", "Object", "Symbol", "Boolean", "Number", "BigInt"],
+  ...["String", "RegExp", "Array", "Map", "Set", "WeakMap", "WeakSet", "ArrayBuffer", "DataView"],
+  ...["Uint8Array", "Uint16Array", "Uint32Array", "Int8Array", "Int16Array", "Int32Array"],
+  ...["Float32Array", "Float64Array", "BigInt64Array", "BigUint64Array", "Buffer"],
+];
+
 export function parseText(text: ModuleText, sourceType: "module" | "commonjs"): ModuleSyntax {
   try {
     return parseModule(text.source, sourceType);
@@ -87,12 +99,15 @@ export function compileModule(
     .map((local) => `[${JSON.stringify(local)}]: () => ${local}`);
   const exporting = `$$export({ ${getters} });`;
   const setters = live.map((local) => `($$) => ${local} = $$`);
-  const scope = live.length === 0 ? "" : `let ${live}; with ($$scope([${setters}]))`;
+  const fixed = FIXED_GLOBALS.filter((name) => !live.includes(name));
+  const scope = live.length === 0
+    ? "{"
+    : `let ${live}; with ($$scope([${setters}])) { const { ${fixed} } = globalThis;`;
   const hasRequire = RUNTIME === "deno" && !live.includes("require");
   const outerParameters = hasRequire ? "$$scope, require" : "$$scope";
   const wrap = (keywords: string, statements: string): string =>
     `(${outerParameters}) => { ${scope} return ${keywords} (${META}, ${LOAD}, $$export, $$values, $$text) { ` +
-    `"use strict"; const [${constants}] = $$values; ${statements} } }`;
+    `"use strict"; const [${constants}] = $$values; ${statements} } } }`;
   // An async generator would lose its thread's asynchronous context on some runtimes.
   const keywords = formatFunctionKeywords(syntax.isAsync, isHoisted && !syntax.isAsync);
   const pause = !isHoisted ? "" : syntax.isAsync ? "await " : "yield ";

@@ -18,6 +18,9 @@ export const IS_IN_CONTEXT: boolean = vm.runInThisContext("Object") !== Object;
 export const nativeModule: typeof import("node:module") =
   (IS_IN_CONTEXT ? vm.runInThisContext("process") : process).getBuiltinModule("node:module");
 
+/** Saved before `observeModuleHooks()` wraps it. */
+const { registerHooks } = nativeModule;
+
 /** A module as the runtime would run it. */
 export interface ModuleText {
   readonly url: string;
@@ -52,14 +55,17 @@ const GENERATED = "\n//# sourceURL=troupe";
 const toDataUrl = (source: string): string => `data:text/javascript,${encodeURIComponent(source)}`;
 
 const SCHEME = "troupe-source:";
-const MARKER = /[?&]troupe-source$/;
+const MARKER = /[?&]troupe-source=\d+$/;
+/** Makes each marked URL unique, so that the runtime reads an edited file again. */
+let readCount = 0;
 
 /** Turns an import of `troupe-source:<url>` into a module that exports a {@linkcode ModuleText}. */
 const HOOKS: RegisterHooksOptions = {
   resolve(specifier, context, next) {
     if (!specifier.startsWith(SCHEME)) return next(specifier, context);
     const found = next(specifier.slice(SCHEME.length), context);
-    return { ...found, url: `${found.url}${found.url.includes("?") ? "&" : "?"}troupe-source` };
+    const separator = found.url.includes("?") ? "&" : "?";
+    return { ...found, url: `${found.url}${separator}troupe-source=${++readCount}` };
   },
   load(markedUrl, context, next) {
     const url = markedUrl.replace(MARKER, "");
@@ -142,7 +148,7 @@ export async function readForImport(url: string): Promise<ModuleText> {
 }
 
 async function readWithHooks(url: string): Promise<ModuleText> {
-  const hooks = nativeModule.registerHooks(HOOKS);
+  const hooks = registerHooks(HOOKS);
   try {
     return withoutTypes((await importNatively(SCHEME + url))["default"] as ModuleText);
   } finally {
