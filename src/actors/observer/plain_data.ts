@@ -8,7 +8,7 @@ const MAX_STRING_LENGTH = 8_000;
 /** The maximum number of values that are copied from one event. */
 const MAX_VALUES = 500;
 const MAX_DEPTH = 6;
-/** The maximum number of errors that are followed through `cause`. */
+/** The maximum number of errors that are followed through `cause` and `errors`. */
 const MAX_CAUSES = 5;
 
 export function truncate(text: string, limit: number = MAX_STRING_LENGTH): string {
@@ -54,9 +54,12 @@ function errorFields({ name, message, code, stack, cause }: Error & { code?: unk
 export function describeError(error: unknown): { summary: string; stack: string | undefined } {
   try {
     const stacks: string[] = [];
-    let link = error;
-    for (; isError(link) && stacks.length < MAX_CAUSES; link = link.cause) {
+    const links = [error];
+    for (const link of links) {
+      if (!isError(link) || stacks.length === MAX_CAUSES) continue;
       stacks.push(foldOwnFrames(truncate(String(link.stack ?? link))));
+      const { cause, errors } = link as AggregateError;
+      links.push(cause, ...Array.isArray(errors) ? errors.slice(0, MAX_CAUSES) : []);
     }
     return {
       summary: truncate(String(error), 500),

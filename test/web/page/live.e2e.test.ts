@@ -53,6 +53,11 @@ test(
       await page.getByRole("cell", { name: "photo\\u{202e}gpj.exe", exact: true }).waitFor();
       assert.deepEqual(await barriersOf(page), []);
 
+      await page.getByLabel("filter files").fill("no such file");
+      await page.getByText("No file matches the search.").waitFor();
+      await page.getByLabel("filter files").fill("");
+      await row.waitFor();
+
       // A double click requests one download. Another file of the same name gets its own.
       await page.route("**/ask", (route) => {
         if (route.request().postDataJSON().method !== "peer.download") return route.continue();

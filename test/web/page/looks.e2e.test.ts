@@ -116,3 +116,14 @@ for (const [colorScheme, width] of [["light", 1280], ["dark", 390]] as const) {
     },
   );
 }
+
+test("a phone in landscape shows the ring, the caption and its button", options, async () => {
+  const { page } = await play({ hash: "#story=github-2018" });
+  await says(page, "A simplified simulation.");
+  for (const size of [{ width: 750, height: 342 }, { width: 844, height: 340 }]) {
+    await page.setViewportSize(size);
+    assert.deepEqual(await outOfSight(page, ".ring, .sentence, .below, .words button"), []);
+    const caption = (await page.locator(".below").boundingBox())!;
+    assert.ok(caption.y + caption.height <= (await page.locator(".big").boundingBox())!.y);
+  }
+});
