@@ -10,7 +10,7 @@ import { inActor, inThread } from "./in_actor.ts";
 const { navigator: { locks }, Atomics }: any = globalThis;
 const forever = (): Promise<never> => new Promise(() => {});
 
-describe("navigator.locks in a simulation", () => {
+describe("navigator.locks in a simulation", { skip: !locks && "the runtime lacks it" }, () => {
   const holdForever = () =>
     new Promise<void>((resolve) => locks.request("file", () => (resolve(), forever())));
   const isFree = () => locks.request("file", { ifAvailable: true }, (lock) => lock !== null);

@@ -21,9 +21,18 @@ const [Deno, promises]: any[] = [Reflect.get(globalThis, "Deno"), fs.promises];
 
 type Use = (path: string, ctx: ActorContext) => unknown;
 
-const QUIET: Record<string, Use> = {
-  "timers.promises": () => timers.promises.setTimeout(50),
+/** The uses that take no virtual time. */
+const INSTANT: Record<string, Use> = {
   "the stream of a Blob": () => new Response(new Blob(["a", new Uint8Array(1e6)])).text(),
+  "synchronous computations": () => {
+    zlib.gzipSync("a");
+    nodeCrypto.pbkdf2Sync("a", "b", 1, 8, "sha256");
+  },
+  "output": () => fs.writeSync(1, ""),
+};
+
+const AWAITED: Record<string, Use> = {
+  "timers.promises": () => timers.promises.setTimeout(50),
   "a file handle": async (path) => {
     await using file = await promises.open(path);
     await file.readFile();
@@ -41,11 +50,6 @@ const QUIET: Record<string, Use> = {
     using database = new DatabaseSync(":memory:");
     await process.getBuiltinModule("node:sqlite").backup(database, `${path}.db`);
   },
-  "synchronous computations": () => {
-    zlib.gzipSync("a");
-    nodeCrypto.pbkdf2Sync("a", "b", 1, 8, "sha256");
-  },
-  "output": () => fs.writeSync(1, ""),
   ...ON_DENO
     ? {
       "Deno.readTextFile()": (path) => Deno.readTextFile(path),
@@ -59,7 +63,7 @@ const QUIET: Record<string, Use> = {
     : { "mkstemp()": async (path) => await (await promises.mkstemp(path)).handle.close() },
 };
 
-for (const [name, use] of Object.entries(QUIET)) {
+for (const [name, use] of Object.entries({ ...INSTANT, ...AWAITED })) {
   test(`${name} takes the same short virtual time in each run, without a warning`, async (t) => {
     const warnings = captureWarnings(t);
     await using dir = await tempDir();
@@ -71,7 +75,7 @@ for (const [name, use] of Object.entries(QUIET)) {
         return performance.now() - start;
       });
     const ms = await run();
-    assert.ok(ms < 200, `${ms} ms`);
+    assert.ok(ms < 200 && (ms > 0 || name in INSTANT), `${ms} ms`);
     assert.deepEqual([await run(), warnings()], [ms, ""]);
   });
 }

@@ -20,6 +20,7 @@ const RealChannel = Reflect.get(globalThis, "BroadcastChannel") as new (name: st
 const simulated = new Map<Channel, {
   readonly environment: SimulatedEnvironment;
   readonly context: AsyncResource;
+  readonly exitListener: Disposable;
 }>();
 
 /** The world of each channel that an actor has opened and not closed, even after its thread's exit. */
@@ -28,9 +29,10 @@ const worlds = new WeakMap<Channel, object>();
 const open: VirtualImplementation = ({ environment, real }) => {
   const channel = ENVIRONMENT.run(undefined, real) as Channel;
   channel.close();
-  simulated.set(channel, { environment, context: new AsyncResource("troupe channel") });
   worlds.set(channel, environment.world);
-  environment.onExit(() => simulated.delete(channel));
+  if (environment.hasExited()) return channel;
+  const exitListener = environment.onExit(() => simulated.delete(channel));
+  simulated.set(channel, { environment, context: new AsyncResource("troupe"), exitListener });
   return channel;
 };
 
@@ -63,6 +65,7 @@ export function patchChannels(): void {
     });
   wrapFunction(RealChannel.prototype, "close", (real) =>
     function (this: Channel) {
+      simulated.get(this)?.exitListener[Symbol.dispose]();
       simulated.delete(this);
       worlds.delete(this);
       real.call(this);
