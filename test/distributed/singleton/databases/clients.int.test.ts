@@ -97,7 +97,7 @@ for (const kind of ["redis", "ioredis"]) {
       using link = await startProxy(old.port);
       const socket = { host, port: link.port };
       const client = kind === "redis"
-        ? await createClient({ socket }).connect()
+        ? await createClient({ url: `redis://${host}:${link.port}/1` }).connect()
         : new Redis(socket);
       {
         using _closer = { [Symbol.dispose]: () => void client.disconnect() };
