@@ -29,39 +29,18 @@ export function checkSqlTransaction(value: SqlTransaction): void {
   }
 }
 
+/** Returns whether `client` knows if it has a transaction. Only recent clients of `pg` do. */
+export function reportsStatus(client: PostgresClient): boolean {
+  return typeof Object(client).getTransactionStatus === "function";
+}
+
 /** @throws TransactionError if `client` is known to have no open transaction */
 export function checkIsOpen(client: PostgresClient): void {
-  if (isIdle(client)) {
-    throw new TransactionError(
-      "The client in the option transaction has no open transaction. " +
-        'Await client.query("BEGIN") first, or remove the option.',
-    );
-  }
-  if (isTypeOrmOutsideTransaction(client)) {
-    throw new TransactionError(
-      "The TypeORM object in the option transaction has no open transaction, so the message would " +
-        "survive a rollback. Pass the manager that dataSource.transaction() passes to its callback.",
-    );
-  }
-}
-
-/** Only recent clients of the `pg` package report their status. */
-function isIdle(client: object): boolean {
-  return Object(client).getTransactionStatus?.() === "I";
-}
-
-/** Without a query runner, TypeORM runs each statement on any connection of its pool. */
-function isTypeOrmOutsideTransaction(client: object): boolean {
-  const { "@instanceof": brand, manager, queryRunner } = Object(client);
-  const isRunner = "isTransactionActive" in client;
-  const isManager = brand === Symbol.for("EntityManager");
-  // A repository has no brand. Extensions can bind a data source's manager to a transaction.
-  const hasManager = manager?.["@instanceof"] === Symbol.for("EntityManager");
-  if (!isManager && !hasManager) return false;
-  const runner = isRunner ? client : queryRunner ?? manager?.queryRunner;
-  if (runner?.isTransactionActive) return false;
-  // TypeORM does not notice a `BEGIN` that the application has run as a query.
-  return runner?.databaseConnection === undefined || isIdle(runner.databaseConnection);
+  if (Object(client).getTransactionStatus?.() !== "I") return;
+  throw new TransactionError(
+    "The client in the option transaction has no open transaction. " +
+      'Await client.query("BEGIN") first, or remove the option.',
+  );
 }
 
 /** The value is not shown, because it may contain a password. */

@@ -129,6 +129,7 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
     const role = `${service.schema}_sender`;
     await client.query(`CREATE ROLE ${role}; GRANT USAGE ON SCHEMA ${service.schema} TO ${role};
       GRANT INSERT ON troupe_messages TO ${role}; SET LOCAL ROLE ${role}`);
+    await app.send({ query: (text, values) => client.query(text, values) }, "ORM");
     await Promise.all([app.send(client, "not awaited"), client.query("COMMIT")]);
     const calls: [string, string[]][] = [];
     const conflict = Object.assign(new Error("could not serialize access"), { code: "40001" });
@@ -141,7 +142,7 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
     await assert.rejects(failed, (error) => error === conflict);
     const shapes = calls.map(([text, values]) => [text.match(/[$?]\d*/g), values.length]);
     assert.deepEqual(shapes, [[["$1"], 1]]);
-    assert.deepEqual(await app.settle(), ["first", "not awaited"]);
+    assert.deepEqual(await app.settle(), ["first", "ORM", "not awaited"]);
   });
 
   test("a callsOnly process sends while its own pool cannot connect", async () => {
@@ -211,30 +212,34 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
     assert.deepEqual(await app.settle(), ["returned", "awaited"]);
   });
 
-  test("accepts TypeORM's objects only inside a transaction", async () => {
+  test("a query function stores nothing outside the transaction", async () => {
     await using service = await open();
     await using app = await start(service);
-    const [client, idle] = [await begin(service), await service.connect()];
-    const query = (text, values) => client.query(text, values);
-    const manage = (queryRunner?) => ({
-      "@instanceof": Symbol.for("EntityManager"),
-      queryRunner,
-      query,
+    await app.of().ask.list();
+    const [client, pool] = [await begin(service), service.createPool({ max: 1 })];
+    const through = (target): SqlTransaction => ({
+      query: (text, values) => target.query(text, values),
     });
-    const run = (isTransactionActive, databaseConnection?) => (
-      { isTransactionActive, databaseConnection, manager: manage(), query }
-    );
-    const outside = [manage(), { manager: manage(), query }, run(false), manage(run(false, idle))];
-    for (const each of outside) assert.throws(() => app.send(each, "x"), /TypeORM.*no open trans/);
-    const inside = {
-      manager: manage(run(true)),
-      runner: run(true),
-      "own BEGIN": run(false, client),
-      "bound source": { manager: manage(run(true)), query },
-    };
-    for (const [name, each] of Object.entries(inside)) await app.send(each, name);
+    const outside = { name: "TransactionError", message: /outside a transaction.*await send/ };
+    await assert.rejects(app.send(through(pool), "on the pool"), outside);
+    await Promise.all([app.send(through(client), "first"), app.send(through(client), "second")]);
     await client.query("COMMIT");
-    assert.deepEqual(await app.settle(), Object.keys(inside));
+    await assert.rejects(app.send(through(client), "after the commit"), outside);
+    await client.query("BEGIN");
+    const late = assert.rejects(app.send(through(client), "not awaited"), outside);
+    await client.query("ROLLBACK");
+    await late;
+    assert.deepEqual(await app.settle(), ["first", "second"]);
+  });
+
+  test("an ORM's error that quotes the statement reaches the caller unchanged", async () => {
+    await using service = await open();
+    await using app = await start(service);
+    const query = (text: string) =>
+      text.startsWith("INSERT")
+        ? Promise.reject(new Error(`Failed: ${text}`))
+        : Promise.resolve([]);
+    await assert.rejects(app.send({ query }, "x"), { message: /^Failed: INSERT/ });
   });
 
   test("the first send does not wait for the connection that its transaction holds", async () => {
