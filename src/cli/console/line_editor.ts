@@ -165,11 +165,13 @@ export class LineEditor implements Disposable {
     this.#foregroundPoll = setInterval(() => {
       if (isInBackground()) return;
       clearInterval(this.#foregroundPoll);
+      process.off("exit", exitInBackground);
       input.setRawMode?.(true);
       this.#rl.resume();
       this.#region.attach(promptLine(this.#rl, () => this.#closed));
       this.#region.redrawBelow();
     }, FOREGROUND_POLL_MS);
+    process.once("exit", exitInBackground);
     process.kill(0, "SIGTSTP");
   }
 
@@ -186,6 +188,16 @@ export class LineEditor implements Disposable {
     this.#rl.write(null, { ctrl: true, name: "e" });
     this.#rl.write(null, { ctrl: true, name: "u" });
   }
+}
+
+/**
+ * At a normal exit, Node.js restores the mode of a terminal that was ever in raw mode. The system
+ * would suspend a background process for that, so a signal ends the process instead.
+ */
+function exitInBackground(): void {
+  if (!isInBackground()) return;
+  process.removeAllListeners("SIGTERM");
+  process.kill(process.pid, "SIGTERM");
 }
 
 /**

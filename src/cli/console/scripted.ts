@@ -1,7 +1,8 @@
 // The scripted console, which reads commands from a pipe and prints the results as text or JSON.
 
+import { Buffer } from "node:buffer";
 import { createInterface } from "node:readline";
-import { PassThrough } from "node:stream";
+import { Transform } from "node:stream";
 import type { Input } from "../io.ts";
 import { printable } from "../../actors/util/text.ts";
 import { isComment, runLine } from "./run_line.ts";
@@ -9,6 +10,10 @@ import type { ConsoleSession } from "./session.ts";
 import type { CommandContext } from "../commands/command.ts";
 import { jsonLine } from "../text/json.ts";
 import { NOT_UTF8 } from "../../actors/util/utf8.ts";
+
+const MAX_LINE_BYTES = 2 ** 20;
+/** The number of characters with which an error identifies a long line. */
+const EXCERPT_LENGTH = 40;
 
 interface ScriptResult {
   /** The number of commands that failed. */
@@ -31,7 +36,7 @@ export async function runScript(
 ): Promise<ScriptResult> {
   // Return early, because iterating over an already closed readline interface never finishes.
   if (signal.aborted) return { failed: 0, quit: false, empty: false };
-  const text = input.pipe(new PassThrough());
+  const text = input.pipe(cutLongLines());
   // Treat a read error as the end of the input, because `nohup` supplies an unreadable stdin.
   const endInput = (): void => void text.end();
   input.once("error", endInput);
@@ -46,7 +51,8 @@ export async function runScript(
       if (signal.aborted) break;
       empty = false;
       if (isComment(line)) continue;
-      const ok = checkUtf8(line, session) && await runLine(session, line, signal);
+      const ok = checkLength(read, session) && checkUtf8(line, session) &&
+        await runLine(session, line, signal);
       if (!ok) failed++;
       if (line.trim() !== "") onLine(line, ok);
       if (session.quitting) break;
@@ -60,6 +66,37 @@ export async function runScript(
     unref(input);
   }
   return { failed, quit: session.quitting, empty: empty && !signal.aborted };
+}
+
+/** Ends a line at its first byte beyond the limit and drops the rest, which bounds the memory. */
+function cutLongLines(): Transform {
+  let length = 0;
+  return new Transform({
+    transform(chunk: Buffer, _encoding, done): void {
+      // In Latin-1, each byte is one character.
+      const kept = chunk.toString("latin1").replace(/[\r\n]|[^\r\n]+/g, (part) => {
+        if (part === "\r" || part === "\n") {
+          length = 0;
+          return part;
+        }
+        const room = MAX_LINE_BYTES - length;
+        length += part.length;
+        if (part.length <= room) return part;
+        return room < 0 ? "" : `${part.slice(0, room + 1)}\n`;
+      });
+      done(null, Buffer.from(kept, "latin1"));
+    },
+  });
+}
+
+/** Returns whether `line` is within the limit, and prints an error if not. */
+function checkLength(line: string, { printError }: ConsoleSession): boolean {
+  if (Buffer.byteLength(line) <= MAX_LINE_BYTES) return true;
+  printError(
+    `The line that begins with "${printable(line.slice(0, EXCERPT_LENGTH))}" is longer than ` +
+      "1 MiB. Write one command on each line",
+  );
+  return false;
 }
 
 /**

@@ -99,6 +99,17 @@ test(
   },
 );
 
+test("kill ends the process of a suspended console", { skip: NO_TERMINAL }, async () => {
+  await using terminal = await Terminal.open();
+  await terminal.type(`${TROUPE} up -n 1`);
+  await terminal.see(/peer-1 e\d+ \S+>/);
+  await terminal.press("C-z");
+  await terminal.see(/Stopped[^]*\$$/);
+  await terminal.type("clear; pid=$(jobs -p); kill %1; kill -CONT $pid");
+  await terminal.type("while kill -0 $pid; do sleep 0.1; jobs >/dev/null; done; echo ended=$?");
+  await terminal.see(/ended=0/);
+});
+
 test("up --tmux opens a window per peer, its console above and its log below", {
   skip: NO_TERMINAL,
 }, async () => {

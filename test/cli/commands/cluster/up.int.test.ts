@@ -121,6 +121,15 @@ describe("troupe up with piped input", () => {
     assert.match(old, /^using peer-2\n.*is not valid UTF-8\. .* Save it as UTF-8/);
   });
 
+  it("rejects a line of more than 1 MiB, and continues after it", async () => {
+    await using dir = await tempDir();
+    const lines = ["use 2".padEnd(2 ** 20), "use 4".padEnd(3 * 2 ** 20) + "use 5", "use 3"];
+    const stdin = lines.join("\r\n");
+    const { code, stdout, stderr } = await run(["up", "-q"], { stdin, cwd: dir.path });
+    assert.deepEqual([code, stdout], [1, "using peer-2\nusing peer-3\n"]);
+    assert.match(stderr, /^The line that begins with "use 4 *" is longer than 1 MiB[^\n]*\n$/);
+  });
+
   it("downloads a nested file by its base name if that name is unique", async () => {
     await using dir = await tempDir();
     for (const path of ["peer-2/pictures/beach.jpg", "peer-2/a/x.txt", "peer-3/b/x.txt"]) {
