@@ -24,3 +24,11 @@ test("parseScenario() names deep nesting as the cause of its error", async () =>
     }
   }
 });
+
+test("parseScenario() stops at the bracket that is too deep", async () => {
+  const deep = "[".repeat(1_000_000);
+  await assert.rejects(parseScenario(`scenario: a\nparams: ${deep}`), ({ message }: Error) => {
+    assert.match(message, /:2:264\b.*nested more than 256 levels deep/s);
+    return message.length < 1_000;
+  });
+});
