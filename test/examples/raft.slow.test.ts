@@ -76,9 +76,12 @@ test("the Raft store passes under random faults", async () => {
 });
 
 test("the fuzzer can inject each crash that it plans for the Raft store", async () => {
-  const schedule = fuzzSchedule(2, { scenario: await read("none") });
-  const { fired } = await runSchedule(schedule, { seed: 2, mode: "sim" });
-  assert.ok(fired.length > 20, "the crashes are dense enough to meet an actor that is starting");
+  const plan = { scenario: await read("none"), faults: ["crash"] as const };
+  const fired = [];
+  for (let seed = 1; seed <= 5; seed++) {
+    fired.push(...(await runSchedule(fuzzSchedule(seed, plan), { seed, mode: "sim" })).fired);
+  }
+  assert.ok(fired.length > 50, "the crashes are dense enough to meet an actor that is starting");
   assert.deepEqual(fired.filter(({ failed }) => failed !== undefined), []);
 });
 
@@ -88,6 +91,6 @@ test("random faults expose Figure 8 of the Raft paper", async () => {
   while (
     !(await listFailures(fuzzSchedule(seed, { scenario }), seed)).includes("leaderCompleteness")
   ) {
-    assert.ok(++seed <= 1_200, "no seed exposes the bug");
+    assert.ok(++seed <= 1_600, "no seed exposes the bug");
   }
 });

@@ -61,6 +61,7 @@ async function startRun(
   const host = await startHost(module, { ...options, params: structuredClone(params) }, {
     onEvent(event) {
       record(event);
+      measurements.eventKinds.add(event.kind);
       errors.observe(event, seq);
       invariants.observe(event, seq);
     },

@@ -108,8 +108,9 @@ export class ProgressMonitor {
     this.#until = this.#facts.now();
   }
 
-  /** Starts the time limit, once the faults are undone. */
-  startLimit(): void {
+  /** Starts the time limit, once the faults are undone. A restart may have changed the goal. */
+  startLimit(goal: ProgressGoal | undefined): void {
+    this.#goal &&= goal ?? this.#goal;
     this.#deadline = this.#facts.now() + (this.#goal?.limit ?? 0);
   }
 
@@ -230,6 +231,17 @@ function describeAnswer({ answer }: Client): string {
   if (answer === undefined) return "it never got an answer";
   const what = answer.refusal === undefined ? "a success" : `the refusal "${answer.refusal}"`;
   return `its last answer was ${what} at ${Math.round(answer.at)} ms`;
+}
+
+/** Returns for how many milliseconds from `now` the backoff of a supervisor keeps an actor down. */
+export function findRestartDelay(journal: readonly TraceLine[], now: number): number {
+  return journal.reduce(
+    (longest, { t, kind, data }) =>
+      kind === "supervisor.restart"
+        ? Math.max(longest, Math.ceil(t + Number(data?.["delay"] ?? 0) - now))
+        : longest,
+    0,
+  );
 }
 
 /** Returns for how many milliseconds the lease of a crashed singleton can delay its successor. */

@@ -14,9 +14,9 @@ function listSlowLinks(size: number, maxDuration = DURATION_MS) {
   const profile = { moments, actors, timers: [TIMEOUT_MS], durationMs: DURATION_MS };
   const setting = { profile, targets: new Map([["delay", actors]]), maxDuration };
   return Array.from({ length: 10 }, (_, seed) => {
-    const all = drawBadNetwork(keyedRandom(`${seed}`), setting);
+    const series = drawBadNetwork(keyedRandom(`${seed}`), setting);
     return moments.flatMap((moment, at) =>
-      all.flatMap((series) => series(moment, at)).map((fault) => ({ at, fault }))
+      (series?.(moment, at) ?? []).map((fault) => ({ at, fault }))
     );
   }).filter((faults) => faults.some(({ fault }) => fault.peer !== undefined));
 }

@@ -41,6 +41,39 @@ test("report does not present an earlier failure as the result of a fuzz that pa
   assert.equal((await troupe(["report", id], dir.path)).code, 0);
 });
 
+const STORE = fileURLToPath(moduleUrl("../../lab/system/store.ts", import.meta.url));
+
+async function requireEvents(events: string, command: string, ...args: string[]) {
+  await using dir = await tempDir();
+  const text = `scenario: s\nsystem: ${JSON.stringify(STORE)}\nuntil: 200ms
+expect: { sometimes: [${events}] }`;
+  const file = await dir.write("s.yaml", text);
+  return await troupe([command, file, "--jobs", "1", "--seed", "1", ...args], dir.path);
+}
+
+test("fuzz counts seeds for each fault and event, and a missing event is inconclusive", async () => {
+  const args = ["--faults", "pause", "--seeds", "6"];
+  const { code, output } = await requireEvents("store.compacted", "fuzz", ...args);
+  assert.equal(code, 3, output);
+  assert.match(output, /^ {2}seeds per fault +pause [1-6]$/m);
+  assert.match(output, /^ {2}seeds per event +store\.ready 6 +store\.compacted 0$/m);
+  assert.match(output, /No seed had the event "store\.compacted"/);
+  assert.equal((await requireEvents("store.ready", "fuzz", ...args)).code, 0);
+});
+
+test("run is inconclusive if no run has an event of expect.sometimes", async () => {
+  const { code, output } = await requireEvents(
+    "store.ready, store.compacted",
+    "run",
+    "--runs",
+    "2",
+  );
+  assert.equal(code, 3, output);
+  assert.match(output, /sometimes store\.ready.*occurred in 2 of 2 runs/);
+  assert.match(output, /sometimes store\.compacted.*occurred in 0 of 2 runs/);
+  assert.equal((await requireEvents("store.ready", "run")).code, 0);
+});
+
 test("fuzz --set needs a file", async () => {
   const { code, output } = await troupe(["fuzz", "--set", "until=1s"], ".");
   assert.equal(code, 2);

@@ -67,7 +67,7 @@ test("a correct system passes dense faults, which spare neverCrash and replay ex
   assert.deepEqual(new Set(results.map(({ verdict }) => verdict)), new Set(["pass"]));
   const crashes = results.flatMap(({ fired }) => fired).filter(({ verb }) => verb === "crash");
   assert.deepEqual(new Set(crashes.flatMap(({ peers }) => peers)), new Set(["ledger"]));
-  assert.deepEqual(coverage.untried, ["slow", "disk", "duplicate", "reorder"]);
+  assert.deepEqual(coverage.untried, ["slow", "disk", "wipe", "duplicate", "reorder"]);
   assert.deepEqual(coverage.warnings(), []);
   for (const { seed, fired, stats } of results.slice(0, 8)) {
     const again = await runSchedule(concretise(fuzzSchedule(seed, plan), fired), {
@@ -76,6 +76,15 @@ test("a correct system passes dense faults, which spare neverCrash and replay ex
     });
     assert.deepEqual(again.stats, stats, `seed ${seed}`);
   }
+});
+
+test("--faults wipe erases the disk of one actor in each seed, which loses confirmed data", async () => {
+  const { results } = await fuzzSeeds(await planLedger({}, ["wipe"]), 12);
+  for (const { fired } of results) {
+    assert.ok(fired.every(({ verb, failed }) => verb === "wipe" && failed === undefined));
+    assert.ok(new Set(fired.flatMap(({ peers }) => peers)).size <= 1);
+  }
+  assert.ok(results.some((result) => culpritOf(result)?.check === "kept"));
 });
 
 test("unorderedLinks adds duplication and reordering to the default kinds", async () => {

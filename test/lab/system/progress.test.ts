@@ -166,3 +166,10 @@ test("progress waits for the lease of a crashed singleton, which outlasts quiet"
   const result = await runSystem("./leased.ts", `until: 2s\nfaults: [${crash}]`);
   assert.equal(result.verdict, "pass");
 });
+
+test("a supervisor's backoff extends quiet, but not a stated time limit", async () => {
+  const text = "until: 100ms\nquiet: 200ms\nfaults: [{ at: 90ms, do: crash, who: server }]\n";
+  assert.equal((await runSystem("./backing_off.ts", text)).verdict, "pass");
+  const limit = "expect: { eventually: { progress: 200ms } }";
+  assert.equal(progressOf(await runSystem("./backing_off.ts", text + limit))?.verdict, "fail");
+});

@@ -30,24 +30,26 @@ test("a lease on the monotonic clock passes, and no call overtakes another", asy
   const seen = new Set<string>();
   for await (const { verdict, fired, seed } of fuzzLeases("{}", 60)) {
     assert.notEqual(verdict, "fail", `seed ${seed}`);
-    for (const { verb, with: { only, loss, skew, rate, ordered, unsynced } } of fired) {
-      if (only !== undefined) seen.add(loss ? "lose" : `delay, ordered: ${ordered}`);
+    for (const { verb, with: { only, delay, skew, rate, ordered, unsynced } } of fired) {
+      assert.ok(!(only && delay) || ordered);
       if (unsynced !== undefined) seen.add(`unsynced: ${unsynced}`);
       assert.equal(rate, undefined);
       if (verb === "clock") seen.add(Number(skew) < 0 ? "back" : "ahead");
     }
   }
-  assert.deepEqual([...seen].sort(), [
-    "ahead",
-    "back",
-    "delay, ordered: true",
-    "lose",
-    "unsynced: lost",
-  ]);
+  assert.deepEqual([...seen].sort(), ["ahead", "back", "unsynced: lost"]);
+});
+
+test("the calls of one method are delayed in order by default", async () => {
+  for await (const { fired } of fuzzLeases("{}", 200, ["delay"])) {
+    const fault = fired.find(({ with: { only } }) => only !== undefined);
+    if (fault !== undefined) return assert.equal(fault.with["ordered"], true);
+  }
+  assert.fail("no seed delayed the calls of a method");
 });
 
 test("the calls of one method are overtaken if the links may reorder", async () => {
-  for await (const { fired } of fuzzLeases("{}", 60, ["reorder"])) {
+  for await (const { fired } of fuzzLeases("{}", 200, ["reorder"])) {
     if (fired.some(({ with: { only, delay, ordered } }) => only && delay && !ordered)) return;
   }
   assert.fail("no seed delayed the calls of a method");

@@ -8,9 +8,13 @@ import { renderSystemRun } from "../../../src/lab/report/system_run.ts";
 
 const CLAIMANTS = fileURLToPath(moduleUrl("./claimants.ts", import.meta.url));
 
-/** Runs five members for a second. Three follow `a`, and two follow `d`. */
-async function run(quorum: unknown, faults = "[]") {
-  const params = { follows: { a: "a", b: "a", c: "a", d: "d", e: "d" }, quorum };
+/** Runs five members for a second. By default, three follow `a`, and two follow `d`. */
+async function run(
+  quorum: unknown,
+  faults = "[]",
+  follows: object = { a: "a", b: "a", c: "a", d: "d", e: "d" },
+) {
+  const params = { follows, quorum };
   const { schedule } = await parseScenario(
     `scenario: quorum
 system: ${JSON.stringify(CLAIMANTS)}
@@ -35,6 +39,14 @@ test("a leader without a quorum counts as a second leader, but not as a split br
   ]]);
   assert.match(notes, /several members claimed to lead at once, for 400 ms/);
   assert.doesNotMatch(notes, /served/);
+});
+
+test("outages are not measured if only leaders announce themselves, unless the quorum is 1", async () => {
+  const follows = { a: "a", d: "d" };
+  const { samples, result } = await run(undefined, CRASH_D, follows);
+  assert.equal(samples["unavailable"], undefined);
+  assert.ok(result.checks.some(({ caveat }) => caveat?.includes('only leaders emitted "leader"')));
+  assert.deepEqual((await run(1, CRASH_D, follows)).samples["unavailable"]?.values, [0]);
 });
 
 test("two leaders with a quorum each are a split brain", async () => {

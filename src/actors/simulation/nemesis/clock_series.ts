@@ -9,9 +9,10 @@ import type { FaultSeries, SeriesSetting } from "./series_setting.ts";
 /** The range of the size of a jump, in milliseconds. */
 const SKEW_MS = [100, 60_000] as const;
 /** The mean number of faults of one series. */
-const TURNS = 3;
+const TURNS = 2;
+const MAX_WRONG_CLOCKS = 4;
 /** The fraction of seeds in which wall clocks are wrong. That matters only with other faults. */
-const JUMP_SHARE = 0.3;
+const JUMP_SHARE = 0.5;
 /** The fraction of seeds in which clocks drift, if the user states a bound. */
 const DRIFT_SHARE = 0.5;
 
@@ -46,7 +47,7 @@ export function drawWrongClocks(random: Random, setting: SeriesSetting): FaultSe
   const { profile, targets, maxDuration } = setting;
   const actors = targets.get("clock") ?? [];
   const longest = Math.min(maxDuration, 2 * profile.durationMs / TURNS);
-  return actors.slice(0, 2).map(() =>
+  return actors.slice(0, MAX_WRONG_CLOCKS).map(() =>
     oneAfterAnother(random, 2 * TURNS, longest, (ms) => [
       { do: "clock", who: pick(random, actors).name, skew: drawSkew(random), for: ms },
     ])

@@ -1,136 +1,156 @@
-// The series of dense faults in which one actor after another is left with outdated knowledge. An
-// episode combines faults that are harmless alone, and the actors recover before the next episode.
+// The series of dense faults that begin when a message arrives, and leave its sender or its
+// receiver with outdated knowledge.
 
 import type { Random } from "../../mod.ts";
-import { drawSkew } from "./clock_series.ts";
-import { pick } from "./choices.ts";
+import { logUniform, pick } from "./choices.ts";
 import { drawJitter, MAX_DELAY_MS, type Range } from "./network_series.ts";
-import { type Moment, RECEIPT } from "./profile.ts";
+import { RECEIPT } from "./profile.ts";
 import { EVERY_ACTOR, type FaultAction, type RandomFaultKind } from "./schedule.ts";
 import {
   countDensestSeries,
+  drawDiskLoss,
   type FaultSeries,
-  findTargetOn,
+  findActorOn,
+  isAllowed,
+  listKinds,
   NONE,
   type SeriesSetting,
+  toCrashes,
 } from "./series_setting.ts";
 
-/** The chance that a message begins an episode, once the previous episode is over. */
-const BEGIN_CHANCE = 0.25;
+/**
+ * The range of the chance that a kind of message leads to a fault. It is lower for frequent kinds, such
+ * as heartbeats, so that a system lasts until the rare kinds, such as votes.
+ */
+const PERCENT = { frequent: [1, 32], rare: [8, 64] } as const;
+/** A kind of message is frequent if it has this fraction of the events of the run without faults. */
+const FREQUENT_SHARE = 0.01;
+/** The range of a pursuit's durations, as a multiple of a timer. The others must notice the absence. */
+const PURSUIT_TIMERS = [2.5, 4.5] as const;
+/** The fraction of pursuits that hold the actor's messages. They keep the others in doubt. */
+const HOLD_SHARE = 0.7;
 /** The longest time between two episodes, as a fraction of an episode's length. */
 const MAX_GAP = 0.5;
-
-/** The message at which an episode begins, and the episode's length in milliseconds. */
-interface Scene {
-  readonly sender: string;
-  readonly receiver: string;
-  /** The actors that have received this kind of message so far, apart from the sender. */
-  readonly receivers: readonly string[];
-  readonly ms: number;
-}
-
-/** A fault that begins `after` milliseconds into its episode, at the next event. */
-type Step = FaultAction & { readonly after?: number };
+/** The fraction of the series of episodes in which actors crash as each episode begins. */
+const CRASH_SHARE = 0.4;
 
 interface Episode {
   /** The kinds of fault without which the episode is pointless. */
   readonly needs: readonly RandomFaultKind[];
+  readonly weight: number;
   /** The range of its length, as a multiple of a timer. */
   readonly timers: Range;
-  draw(scene: Scene, random: Random): Step[];
+  /** @param late a delay that is shorter than the length `ms` */
+  draw(sender: string, receiver: string, ms: number, late: number): FaultAction[];
 }
 
-/** The sender hears nothing, repeats its request, and then gets the replies to the old one. */
-const DEAFNESS: Episode = {
-  needs: ["delay"],
-  timers: [1.1, 2.5],
-  draw: ({ sender, ms }) => [{ do: "delay", who: EVERY_ACTOR, peer: sender, for: ms }],
-};
+const EPISODES: readonly Episode[] = [
+  // The sender hears nothing, repeats its request, and then gets the replies to the old one.
+  {
+    needs: ["delay"],
+    weight: 1,
+    timers: [1.1, 2.5],
+    draw: (sender, _receiver, ms) => [{ do: "delay", who: EVERY_ACTOR, peer: sender, for: ms }],
+  },
+  // The two have to decide about each other without hearing from each other.
+  {
+    needs: ["partition"],
+    weight: 2,
+    timers: [2, 6],
+    draw: (sender, receiver, ms) => [{ do: "partition", who: sender, peer: receiver, for: ms }],
+  },
+  // The message is the last that the others hear of its sender.
+  {
+    needs: ["partition"],
+    weight: 2,
+    timers: [3, 8],
+    draw: (sender, _receiver, ms) => [{ do: "partition", who: sender, for: ms }],
+  },
+  // The sender gets a late reply, while the receiver hears no more from it.
+  {
+    needs: ["delay", "loss"],
+    weight: 3,
+    timers: [8, 16],
+    draw: (sender, receiver, ms, late) => [
+      { do: "delay", who: receiver, peer: sender, by: late, for: ms },
+      { do: "loss", who: sender, peer: receiver, for: ms },
+    ],
+  },
+];
+
+/** Returns a series that repeats one kind of episode. The actors recover between two episodes. */
+export function drawEpisodes(random: Random, setting: SeriesSetting): FaultSeries | undefined {
+  const { profile, targets, hasMessages } = setting;
+  const possible = EPISODES.filter(({ needs }) => needs.every((kind) => targets.has(kind)));
+  if (possible.length === 0 || !hasMessages) return undefined;
+  const episode = pick(random, possible.flatMap((one) => Array<Episode>(one.weight).fill(one)));
+  const isDue = drawTrigger(random, setting);
+  const crashable = random.next() < CRASH_SHARE ? targets.get("crash") ?? [] : [];
+  // The actors that receive the same kind of message have the same role, such as replicas.
+  const strikesRole = random.next() < 0.5;
+  const disk = drawDiskLoss(random);
+  const receiversByAction = new Map<string, Set<string | undefined>>();
+  let next = 0;
+  return ({ action, thread, sender: from }, now) => {
+    if (from === undefined) return NONE;
+    const receivers = receiversByAction.getOrInsertComputed(action, () => new Set()).add(thread);
+    if (now < next || !isDue(action)) return NONE;
+    const [sender, receiver] = [findActorOn(profile, from), findActorOn(profile, thread)];
+    if (sender === undefined || receiver === undefined) return NONE;
+    const ms = drawJitter(random, setting, episode.timers);
+    const late = Math.min(MAX_DELAY_MS, Math.ceil(ms * (0.3 + 0.3 * random.next())));
+    next = now + ms * (1 + MAX_GAP * random.next());
+    const victims = crashable.filter((actor) =>
+      actor.thread !== from && (strikesRole ? receivers.has(actor.thread) : actor.thread === thread)
+    );
+    const faults = episode.draw(sender, receiver, ms, late);
+    return [
+      ...faults.filter((one) => isAllowed(setting, one)),
+      ...toCrashes(victims, disk, setting),
+    ];
+  };
+}
 
 /**
- * The sender acts on replies from actors that have restarted since. The delay lets it learn of the
- * restarts first, so that its next messages reach the successors.
+ * Returns a series that keeps a system in recovery. It isolates an actor, or holds what it sends, just
+ * before it handles a message, such as a deciding vote. The actor thus changes its state but tells
+ * nobody. Several actors can be cut off at once, and they return roughly in turn.
  */
-const OVERSLEEPING: Episode = {
-  needs: ["pause", "delay", "crash"],
-  timers: [1, 2],
-  draw({ sender, receivers, ms }, random) {
-    const by = Math.min(MAX_DELAY_MS, Math.ceil(0.4 * ms));
-    return [
-      { do: "pause", who: sender, for: ms },
-      { do: "delay", who: EVERY_ACTOR, peer: sender, by, for: by },
-      ...receivers.map((who) => ({ ...crash(who, random), after: by * 0.5 * random.next() })),
-    ];
-  },
-};
-
-/** The restarted receiver has to decide about the sender without hearing from it. */
-const BLIND_RESTART: Episode = {
-  needs: ["partition", "crash"],
-  timers: [2, 5],
-  draw: ({ sender, receiver, ms }, random) => [
-    { do: "partition", who: sender, peer: receiver, for: ms },
-    crash(receiver, random),
-  ],
-};
-
-/** The sender gets a late reply and has a wrong clock, while the receiver hears no more from it. */
-const LAST_REPLY: Episode = {
-  needs: ["delay", "loss"],
-  timers: [8, 20],
-  draw: ({ sender, receiver, ms }, random) => [
-    {
-      do: "delay",
-      who: receiver,
-      peer: sender,
-      by: Math.min(MAX_DELAY_MS, Math.ceil(ms * (0.3 + 0.4 * random.next()))),
-      for: ms,
-    },
-    { do: "loss", who: sender, peer: receiver, for: ms },
-    { do: "clock", who: pick(random, [sender, receiver]), skew: drawSkew(random), for: ms },
-  ],
-};
-
-const EPISODES = [DEAFNESS, OVERSLEEPING, BLIND_RESTART, LAST_REPLY];
-
-function crash(who: string, random: Random): FaultAction {
-  return { do: "crash", who, ...(random.next() < 0.5 && { unsynced: "lost" }) };
+export function drawPursuit(random: Random, setting: SeriesSetting): FaultSeries | undefined {
+  const kinds = listKinds(setting, ["partition", "delay"]);
+  if (kinds.length === 0) return undefined;
+  const kind = random.next() < HOLD_SHARE ? kinds.at(-1)! : kinds[0]!;
+  const actors = setting.targets.get(kind)!;
+  const mean = drawJitter(random, setting, PURSUIT_TIMERS);
+  const isDue = drawTrigger(random, setting);
+  let absences: { readonly who: string; readonly until: number }[] = [];
+  return ({ action, thread }, now) => {
+    absences = absences.filter(({ until }) => now < until);
+    if (absences.length > actors.length / 2) return NONE;
+    const who = actors.find((actor) => actor.thread === thread)?.name;
+    if (who === undefined || absences.some((one) => one.who === who) || !isDue(action)) return NONE;
+    const ms = Math.min(setting.maxDuration, Math.ceil(mean * (0.75 + random.next() / 2)));
+    absences.push({ who, until: now + ms });
+    return [{ do: kind, who, for: ms }];
+  };
 }
 
-/** Returns a series that repeats one kind of episode, or `undefined` if the setting allows none. */
-export function drawEpisodes(random: Random, setting: SeriesSetting): FaultSeries | undefined {
-  const { profile, targets } = setting;
-  const possible = EPISODES.filter(({ needs }) => needs.every((kind) => targets.has(kind)));
-  if (possible.length === 0 || profile.methods.length === 0) return undefined;
-  const episode = pick(random, possible);
-  const nameOn = (thread: Moment["thread"]) => findTargetOn(setting, episode.needs[0]!, thread);
-  const isAllowed = ({ do: kind, who }: Step): boolean =>
-    who === EVERY_ACTOR || targets.get(kind)?.some(({ name }) => name === who) === true;
-  const receiversByAction = new Map<string, Set<string>>();
-  let waiting: { readonly at: number; readonly fault: FaultAction }[] = [];
+/** Returns a function that selects a limited number of arrivals, and favors some kinds of message. */
+function drawTrigger(
+  random: Random,
+  { profile, actions }: SeriesSetting,
+): (action: string) => boolean {
+  const percents = new Map<string, number>();
   let left = countDensestSeries(profile);
-  let next = 0;
-
-  function begin(moment: Moment, now: number): void {
-    if (moment.sender === undefined || !RECEIPT.test(moment.action)) return;
-    const [sender, receiver] = [nameOn(moment.sender), nameOn(moment.thread)];
-    if (sender === undefined || receiver === undefined) return;
-    const known = receiversByAction.get(moment.action) ?? new Set();
-    receiversByAction.set(moment.action, known.add(receiver));
-    if (left <= 0 || now < next || random.next() >= BEGIN_CHANCE) return;
-    const ms = drawJitter(random, setting, episode.timers);
-    const receivers = [...known].filter((name) => name !== sender);
-    const steps = episode.draw({ sender, receiver, receivers, ms }, random).filter(isAllowed);
-    for (const { after = 0, ...fault } of steps) waiting.push({ at: now + after, fault });
-    left -= steps.length;
-    next = now + ms * (1 + MAX_GAP * random.next());
-  }
-
-  return (moment, now) => {
-    begin(moment, now);
-    if (waiting.length === 0) return NONE;
-    const due = waiting.filter(({ at }) => at <= now);
-    waiting = waiting.filter(({ at }) => at > now);
-    return due.map(({ fault }) => fault);
+  return (action) => {
+    if (left === 0 || !RECEIPT.test(action)) return false;
+    const percent = percents.getOrInsertComputed(action, () => {
+      const isFrequent = (actions.get(action) ?? 0) > FREQUENT_SHARE * profile.moments.length;
+      const [least, greatest] = isFrequent ? PERCENT.frequent : PERCENT.rare;
+      return logUniform(random, least, greatest);
+    });
+    if (random.below(100) >= percent) return false;
+    left--;
+    return true;
   };
 }

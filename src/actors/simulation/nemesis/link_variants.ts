@@ -32,7 +32,12 @@ export function drawVariants(
 ): <T extends FaultAction>(fault: T) => T {
   const isPlain = random.next() < PLAIN_SHARE;
   return (fault) => {
-    if (fault.peer === REAL_PEER || (isPlain && kinds.includes(fault.do))) return fault;
+    if (fault.peer === REAL_PEER || fault.do === "duplicate") return fault;
+    // The late calls of a method would hold up all later messages, as any other delay does.
+    if (fault.do === "delay" && fault.only !== undefined && kinds.includes("reorder")) {
+      return { ...fault, do: "reorder" };
+    }
+    if (isPlain && kinds.includes(fault.do)) return fault;
     const kind = pick(random, kinds.filter((one) => (PLANNED_AS[one] ?? one) === fault.do));
     if (kind === fault.do) return fault;
     const jitter = Math.min(maxDuration, 2 ** random.below(MAX_JITTER_EXPONENT + 1));
