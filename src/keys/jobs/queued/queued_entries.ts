@@ -8,7 +8,15 @@ import type { JobId, Position } from "../schedule.ts";
 import { jobsIn, selectEntry } from "../stored_jobs.ts";
 import type { EntryRange, StoredEntry } from "../../storage/records.ts";
 import type { SavedData } from "../../state/saved_data.ts";
-import { AFTER_QUEUED, type IdEntry, type Lane, movingIdsIn, queuedIdsIn } from "./stored_lanes.ts";
+import type { EntryCache } from "./entry_cache.ts";
+import {
+  AFTER_QUEUED,
+  type IdEntry,
+  isQueued,
+  type Lane,
+  movingIdsIn,
+  queuedIdsIn,
+} from "./stored_lanes.ts";
 
 /** The number of records that are read at a time. Each can have 4 MiB. */
 export const RECORDS_PER_READ = 100;
@@ -17,14 +25,27 @@ export class QueuedEntries {
   readonly #saved: SavedData;
   readonly #changes: Changes;
   readonly #lanes: ReadonlyMap<string, Lane>;
-  /** The entries as earlier transactions have left them. */
+  readonly #cache: EntryCache;
+  /** The entries as earlier transactions have left them, by {@linkcode toAddress}. */
   readonly #earlier = new Map<string, Promise<string | undefined>>();
+  /** The entries that the cache receives if the transaction finishes. */
+  readonly #known = new Map<string, string | null>();
 
   /** @param lanes the lanes before the transaction */
-  constructor(saved: SavedData, changes: Changes, lanes: ReadonlyMap<string, Lane>) {
+  constructor(
+    saved: SavedData,
+    cache: EntryCache,
+    changes: Changes,
+    lanes: ReadonlyMap<string, Lane>,
+  ) {
     this.#saved = saved;
+    this.#cache = cache;
     this.#changes = changes;
     this.#lanes = lanes;
+  }
+
+  commit(): void {
+    for (const [address, json] of this.#known) this.#cache.set(address, json);
   }
 
   /** Returns a job's record as JSON. A repeated call does not read again. */
@@ -34,24 +55,30 @@ export class QueuedEntries {
 
   /** Reads the jobs with one request if no other jobs lie between them, as is usual. */
   async prefetchRecords(name: string, positions: readonly Position[]): Promise<void> {
-    const sorted = positions.toSorted();
-    for (let start = 0; start < sorted.length - 1; start += RECORDS_PER_READ) {
-      const page = sorted.slice(start, start + RECORDS_PER_READ);
-      const [from, to] = [page[0] as Position, idAfter(page.at(-1) as Position)];
-      const collection = jobsIn(name);
-      const unsaved = this.#listUnsaved();
-      const range = { collection, from, to, reverse: false, limit: page.length };
-      for (const [position, json] of await this.#readStored(range)) {
-        if (unsaved.some((changes) => changes.findEntry(collection, position) !== undefined)) {
-          continue;
-        }
-        this.#earlier.set(`${position} ${collection}`, Promise.resolve(json as string));
-      }
+    const collection = jobsIn(name);
+    const missing = positions.filter((each) => this.#find(collection, each) === undefined).sort();
+    const [from] = missing;
+    if (from === undefined) return;
+    const limit = missing.length + this.#cache.planReadAhead(from, missing.length);
+    const unsaved = [this.#changes, ...this.#listUnsaved()];
+    const page = await this.#readStored({
+      collection,
+      from,
+      to: AFTER_QUEUED,
+      reverse: false,
+      limit,
+    });
+    this.#cache.noteRead(page);
+    for (const [position, json] of page) {
+      const isChanged = unsaved.some((each) => each.findEntry(collection, position) !== undefined);
+      if (!isChanged) this.#known.set(toAddress(collection, position), json as string);
     }
   }
 
   setRecord(name: string, position: Position, json: string | null): void {
     this.#changes.setEntry(jobsIn(name), position, json);
+    // A record that moves out of a lane is changed without this class from then on.
+    if (isQueued({ position })) this.#known.set(toAddress(jobsIn(name), position), json);
   }
 
   /** Returns the first `limit` jobs after the position `after`. */
@@ -74,7 +101,10 @@ export class QueuedEntries {
 
   setId(name: string, id: JobId, entry: IdEntry): void {
     const isEmpty = entry.waiting === undefined && entry.begun.length === 0;
-    this.#changes.setEntry(queuedIdsIn(name), encodeId(id), isEmpty ? null : JSON.stringify(entry));
+    const json = isEmpty ? null : JSON.stringify(entry);
+    const storedId = encodeId(id);
+    this.#changes.setEntry(queuedIdsIn(name), storedId, json);
+    this.#known.set(toAddress(queuedIdsIn(name), storedId), json);
   }
 
   async readMoving(name: string, id: JobId): Promise<Position[]> {
@@ -91,12 +121,20 @@ export class QueuedEntries {
     this.readId(name, id).catch(() => {});
   }
 
-  async #read(collection: string, id: string, mayExist = true): Promise<string | undefined> {
+  /** Returns an entry that needs no read, or null if it is known to be removed. */
+  #find(collection: string, id: string): string | null | undefined {
     const own = this.#changes.findEntry(collection, id) as string | null | undefined;
-    if (own !== undefined || !mayExist) return own ?? undefined;
-    const key = `${id} ${collection}`;
-    if (!this.#earlier.has(key)) this.#earlier.set(key, this.#readEarlier(collection, id));
-    return await this.#earlier.get(key);
+    if (own !== undefined) return own;
+    const address = toAddress(collection, id);
+    return this.#known.get(address) ?? this.#cache.get(address);
+  }
+
+  async #read(collection: string, id: string, mayExist = true): Promise<string | undefined> {
+    const found = this.#find(collection, id);
+    if (found !== undefined || !mayExist) return found ?? undefined;
+    const address = toAddress(collection, id);
+    if (!this.#earlier.has(address)) this.#earlier.set(address, this.#readEarlier(collection, id));
+    return await this.#earlier.get(address);
   }
 
   async #readEarlier(collection: string, id: string): Promise<string | undefined> {
@@ -115,4 +153,8 @@ export class QueuedEntries {
   #listUnsaved(): Changes[] {
     return this.#saved.addUnsaved([]).flatMap(({ jobs }) => jobs ?? []);
   }
+}
+
+function toAddress(collection: string, id: string): string {
+  return `${id} ${collection}`;
 }
