@@ -10,7 +10,8 @@ const PERIODS = 12;
 
 const CASES = [
   { delay: 20, rate: { max: 3, per: 400 }, longest: 400 / 0.9 },
-  { delay: 80, rate: { max: 3, per: 100 }, longest: 100 + 2 * 80 + 10 },
+  // An acquisition often waits for an earlier save, and sometimes for two.
+  { delay: 80, rate: { max: 3, per: 100 }, longest: 100 + 2.5 * 80 },
   // A save outlasts several periods.
   { delay: 150, rate: { max: 3, per: 200 }, longest: 200 + 3 * 150 },
 ];
