@@ -210,6 +210,19 @@ test("a shutdown warns if a reader keeps saves out of the file", async () => {
   assert.match(warnings.join(), /latest saves remain in .*state\.db-wal.*VACUUM INTO/);
 });
 
+test("a small deleted value is not in the file after a graceful stop", async () => {
+  await using dir = await tempDir();
+  const path = `${dir.path}/state.db`;
+  {
+    using tables = useTables(path);
+    const table = await tables.open("a");
+    await table.save("kept", set(1));
+    await table.save("ada", { row: { value: `"${"secret".repeat(20)}"`, alarm: null } });
+    await table.save("ada", { row: null });
+  }
+  assert.equal(readFileSync(path).includes("secret"), false);
+});
+
 test("the manual's erasure recipe removes a deleted value from the files", async () => {
   const guide = readFileSync(`${root()}/docs/how-to/durable_keys.md`, "utf8");
   const [, recipe] = /## Erase a user's data[^]*?```sql\n([^`]*)/.exec(guide)!;
