@@ -83,6 +83,7 @@ const DISK_OPERATIONS: Readonly<Record<keyof Disk, DiskOperation | undefined>> =
   writeNew: { verb: "write", access: "grows" },
   writeMany: { verb: "write", access: "grows" },
   remove: { verb: "remove", access: "changes" },
+  lockStores: { verb: "write in", access: "changes" },
   makeDirectory: { verb: "make folder", access: "grows" },
   removeDirectory: { verb: "remove folder", access: "changes" },
   setMode: { verb: "set the mode of", access: "changes" },

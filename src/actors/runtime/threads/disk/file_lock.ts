@@ -1,7 +1,7 @@
 // The lock between threads and processes. The operating system holds it, and releases it when its
 // owner dies. Only SQLite offers such a lock on every runtime.
 
-import { accessSync, constants, rmSync, statSync } from "node:fs";
+import { accessSync, type BigIntStats, constants, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
 import type { DatabaseSync } from "node:sqlite";
@@ -9,8 +9,6 @@ import { DiskError } from "../../../mod.ts";
 import { errorMessage } from "../../../util/is_error.ts";
 import { diskError, tryOrDefault } from "./fs_adapters.ts";
 
-/** How long {@linkcode FileLock.take} blocks the thread for an owner that needs only a moment. */
-const TAKE_TIMEOUT_MS = 20;
 /** How often the file may be replaced during {@linkcode FileLock.take} before it counts as busy. */
 const MAX_TAKE_ATTEMPTS = 20;
 
@@ -36,6 +34,7 @@ interface Connection {
 export class FileLock {
   readonly #connection: Connection;
   #timeoutMs: number | undefined;
+  #file: { readonly path: string; readonly inode: bigint } | undefined;
   #isHeld = false;
   #isClosed = false;
 
@@ -45,44 +44,67 @@ export class FileLock {
   }
 
   /**
-   * Creates and locks the file at the real path `path`. Disposing the result removes the file.
+   * Creates and locks the file at the real path `path`. Waiting blocks the thread.
    *
    * @param header SQL that writes to the file before it is locked
    * @throws DiskError with `EBUSY` if the lock has an owner, `EPERM` if the file cannot be written,
    * or `EINVAL` if it is another kind of file
    */
-  static take(path: string, header?: string): Disposable {
-    try {
-      for (let attempt = 0; attempt < MAX_TAKE_ATTEMPTS; attempt++) {
-        const taken = FileLock.#takeUnlessReplaced(path, header);
-        if (taken !== undefined) return taken;
+  static take(path: string, timeoutMs: number = 0, header?: string): FileLock {
+    for (let attempt = 0; attempt < MAX_TAKE_ATTEMPTS; attempt++) {
+      const lock = FileLock.#open(path);
+      try {
+        if (lock.retake(timeoutMs, header)) return lock;
+      } catch (error) {
+        lock.close();
+        throw error;
       }
-    } catch (error) {
-      throw explainFailure(error, path);
+      lock.close();
     }
     throw new DiskError("EBUSY", "lock", path);
   }
 
-  /** An owner can remove the file at any moment, and a lock on a removed file excludes nobody. */
-  static #takeUnlessReplaced(path: string, header: string | undefined): Disposable | undefined {
-    const before = statSync(path, { bigint: true, throwIfNoEntry: false });
-    using stack = new DisposableStack();
-    const lock = stack.adopt(new FileLock(openDatabase(path)), (each) => each.close());
-    if (before === undefined) return undefined;
-    // SQLite does not say which file it has opened, and a new file can reuse an inode.
-    const opened = statSync(path, { bigint: true, throwIfNoEntry: false });
-    if (opened?.ino !== before.ino || opened.birthtimeNs !== before.birthtimeNs) return undefined;
-    const isInPlace = (): boolean =>
-      statSync(path, { bigint: true, throwIfNoEntry: false })?.ino === opened.ino;
-    lock.acquire(TAKE_TIMEOUT_MS, header);
-    if (!isInPlace()) return undefined;
-    stack.defer(() => {
-      // Windows cannot remove an open file. Elsewhere, only the lock's owner may remove it.
-      if (process.platform === "win32") lock.close();
-      // The next owner reuses a file that remains.
-      tryOrDefault(() => isInPlace() && rmSync(path), undefined);
-    });
-    return stack.move();
+  /** Sets `#file` only if it is certain. SQLite does not say which file it has opened. */
+  static #open(path: string): FileLock {
+    try {
+      const before = statFile(path);
+      const lock = new FileLock(openDatabase(path));
+      const after = before && statFile(path);
+      // A new file can reuse an inode.
+      if (after && after.ino === before.ino && after.birthtimeNs === before.birthtimeNs) {
+        lock.#file = { path, inode: after.ino };
+      }
+      return lock;
+    } catch (error) {
+      throw explainFailure(error, path);
+    }
+  }
+
+  /**
+   * Acquires a lock from {@linkcode FileLock.take} again, with the same errors. Returns false if
+   * another owner has removed the file, because a lock on that file excludes nobody.
+   */
+  retake(timeoutMs: number, header?: string): boolean {
+    if (this.#file === undefined) return false;
+    try {
+      this.acquire(timeoutMs, header);
+    } catch (error) {
+      throw explainFailure(error, this.#file.path);
+    }
+    return this.#isInPlace();
+  }
+
+  /** Removes the file of a lock that is held, and closes it. The next owner reuses what remains. */
+  [Symbol.dispose](): void {
+    const mayRemove = this.#isHeld && this.#isInPlace();
+    // Windows cannot remove an open file. Elsewhere, only the lock's owner may remove it.
+    if (process.platform === "win32") this.close();
+    if (mayRemove) tryOrDefault(() => rmSync(this.#file!.path), undefined);
+    this.close();
+  }
+
+  #isInPlace(): boolean {
+    return this.#file !== undefined && statFile(this.#file.path)?.ino === this.#file.inode;
   }
 
   /**
@@ -115,6 +137,10 @@ export class FileLock {
 /** Opens or creates a database. Loads `node:sqlite` lazily, because few programs need it. */
 export function openDatabase(path: string): DatabaseSync {
   return new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path);
+}
+
+function statFile(path: string): BigIntStats | undefined {
+  return tryOrDefault(() => statSync(path, { bigint: true, throwIfNoEntry: false }), undefined);
 }
 
 function explainFailure(cause: unknown, path: string): DiskError {

@@ -120,3 +120,16 @@ export function kindOf(entry: BigIntStats | Dirent): EntryKind {
   if (entry.isFile()) return "file";
   return entry.isDirectory() ? "directory" : "other";
 }
+
+/** Removes a file or symlink. Does nothing if `path` is missing, and throws for a folder. */
+export function removeSync(path: string): void {
+  const stat = statSync(path);
+  if (stat === undefined) return;
+  // Reject folders explicitly, because Deno's `unlink` would remove an empty folder.
+  if (stat.kind === "directory") throw new DiskError("EISDIR", "remove", path);
+  try {
+    fs.unlinkSync(path);
+  } catch (error) {
+    if (!hasSystemCode(error, ["ENOENT"])) throw error;
+  }
+}

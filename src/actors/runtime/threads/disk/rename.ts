@@ -141,15 +141,21 @@ function isUnchanged(
     now.mtime === expected.mtime;
 }
 
-/** Runs `work`, and retries for up to 10 seconds while another program has its file open. */
-async function retryWhileInUse(work: () => void): Promise<void> {
+/**
+ * Runs `work`, and retries for up to 10 seconds while another program has its file open.
+ *
+ * @param furtherCodes error codes that also have this meaning for `work`
+ */
+export async function retryWhileInUse(
+  work: () => void | Promise<void>,
+  furtherCodes: readonly string[] = [],
+): Promise<void> {
   for (let waited = 0;; waited += FILE_IN_USE_RETRY_MS.interval) {
     try {
-      return work();
+      return await work();
     } catch (error) {
-      if (!hasSystemCode(error, FILE_IN_USE_CODES) || waited >= FILE_IN_USE_RETRY_MS.limit) {
-        throw error;
-      }
+      const isInUse = hasSystemCode(error, [...FILE_IN_USE_CODES, ...furtherCodes]);
+      if (!isInUse || waited >= FILE_IN_USE_RETRY_MS.limit) throw error;
     }
     await new Promise((resolve) => setTimeout(resolve, FILE_IN_USE_RETRY_MS.interval));
   }
