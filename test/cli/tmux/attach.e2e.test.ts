@@ -105,7 +105,11 @@ test("kill ends the process of a suspended console", { skip: NO_TERMINAL }, asyn
   await terminal.see(/peer-1 e\d+ \S+>/);
   await terminal.press("C-z");
   await terminal.see(/Stopped[^]*\$$/);
-  await terminal.type("clear; pid=$(jobs -p); kill %1; kill -CONT $pid");
+  // A subshell does not know the jobs.
+  await terminal.type(
+    "clear; jobs -p >pid; pid=$(cat pid); kill $pid; kill -CONT $pid; echo pid=$pid",
+  );
+  await terminal.see(/pid=\d+/);
   await terminal.type("while kill -0 $pid; do sleep 0.1; jobs >/dev/null; done; echo ended=$?");
   await terminal.see(/ended=0/);
 });
