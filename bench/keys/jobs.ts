@@ -34,8 +34,9 @@ export const jobs: Section = {
         async () => [...await compareWaiting("SQLite"), ...await compareWaiting("PostgreSQL")],
     });
     const notes = [
-      "Both queues run empty jobs in this process. graphile-worker runs 24 at a time, in no order, " +
-      "with the batching that its documentation recommends.",
+      "Both queues run empty jobs in this process. graphile-worker runs 24 at a time, " +
+      "with the batching that its documentation recommends. For ordered jobs, each key is a " +
+      "named queue. They are added key by key, as in troupe, or with the keys interleaved.",
     ];
     return { rows, notes };
   },
@@ -48,11 +49,19 @@ async function startGraphileWorker(service: Service) {
       .on("error", console.error);
   const [workers, callers] = [connect(), connect()];
   const logger = new Logger(() => () => {});
+  const nextByKey = new Map<number, number>();
+  let misordered = 0;
+  function ordered(payload: unknown): void {
+    const { key, index } = payload as { key: number; index: number };
+    if (index !== (nextByKey.get(key) ?? 0)) misordered++;
+    nextByKey.set(key, (index + 1) % BACKLOG_PER_KEY);
+    service.count();
+  }
   const runner = await run({
     pgPool: workers,
     concurrency: 24,
     noHandleSignals: true,
-    taskList: { empty: () => service.count() },
+    taskList: { empty: () => service.count(), ordered },
     logger,
     preset: {
       worker: { localQueue: { size: 500 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 },
@@ -64,10 +73,19 @@ async function startGraphileWorker(service: Service) {
     addJob: () => callers.query(add),
     addJobs: (count: number) =>
       utils.addJobs(new Array(count).fill({ identifier: "empty", payload: {} })),
+    addOrderedJobs: (isInterleaved: boolean) =>
+      utils.addJobs(Array.from({ length: BURST_JOBS }, (_, n) => {
+        const key = isInterleaved ? n % KEYS : Math.floor(n / BACKLOG_PER_KEY);
+        const index = isInterleaved ? Math.floor(n / KEYS) : n % BACKLOG_PER_KEY;
+        // Jobs with the same time have no order.
+        const runAt = new Date(n);
+        return { identifier: "ordered", payload: { key, index }, queueName: `key${key}`, runAt };
+      })),
     async [Symbol.asyncDispose]() {
       await utils.release();
       await runner.stop();
       await Promise.all([workers.end(), callers.end()]);
+      if (misordered > 0) throw new Error(`graphile-worker ran ${misordered} jobs out of order`);
     },
   };
 }
@@ -127,6 +145,8 @@ async function compareBurst(): Promise<Row[]> {
     concurrent: () => measureKeys(BACKLOG_PER_KEY),
     queue: () => measure(() => queue.addJobs(BURST_JOBS)),
     ordered: () => measureKeys(1),
+    byKey: () => measure(() => queue.addOrderedJobs(false)),
+    interleaved: () => measure(() => queue.addOrderedJobs(true)),
   });
   const name = "burst of 20,000 jobs on 1,000 keys";
   return [
@@ -139,7 +159,12 @@ async function compareBurst(): Promise<Row[]> {
     {
       name: `${name}, in order`,
       unit: "/s",
-      ...compare(results, "ordered", "queue", "graphile-worker"),
+      ...compare(results, "ordered", "byKey", "graphile-worker"),
+    },
+    {
+      name: "",
+      unit: "/s",
+      ...compare(results, "ordered", "interleaved", "the same, interleaved"),
     },
   ];
 }

@@ -2,6 +2,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { PgBoss } from "pg-boss";
 import {
   actor,
   type ActorRef,
@@ -26,6 +27,7 @@ import { measureWhenIdle } from "./sent_messages/service.ts";
 const ROUNDS = 3;
 const KEYS = 1_000;
 const CALLERS = 64;
+const SLOTS = 100;
 const BURST_JOBS = 10_000;
 const CALLED_JOBS = 3_000;
 const FEW_JOBS = 1_000;
@@ -46,15 +48,15 @@ export const queues: Section = {
       "many-keys-postgres": () => compareWaiting("PostgreSQL", true),
     });
     const notes = [
-      "For the rates, the queue has its default concurrency of 100, and its jobs are independent. " +
-      "Jobs without a queue have a concurrency of 100 on one key, and the default of 1 on 1,000 keys.",
+      "For the rates, both queues run at most 100 independent jobs at a time across all processes. " +
+      "pg-boss passes up to 100 jobs to one call of its handler.",
     ];
     return { rows, notes };
   },
 };
 
 interface Mailer {
-  start(job: "queued" | "ordered" | "wide", count: number): void;
+  start(count: number): void;
 }
 
 /** A service with one queue, in a fresh database. */
@@ -77,19 +79,41 @@ class Service implements AsyncDisposable {
     const queue = jobQueue({ name: "mail", storage, concurrency });
     const done = (): void => void this.done++;
     const start = actor((ctx): Mailer => {
-      const jobs = {
-        queued: ctx.job("queued", { queue, concurrency: Infinity, run: () => this.run(), done }),
-        ordered: ctx.job("ordered", { run() {}, done }),
-        wide: ctx.job("wide", { concurrency: 100, run() {}, done }),
-      };
+      const job = ctx.job("queued", { queue, concurrency: Infinity, run: () => this.run(), done });
       return {
-        start(job, count) {
-          for (let n = 0; n < count; n++) jobs[job].start();
+        start(count) {
+          for (let n = 0; n < count; n++) job.start();
         },
       };
     });
     const mailers = keyed({ name: "mailer", start, storage, idleTimeout });
     return createSystem({ root: supervisor({}, [queue, mailers]) });
+  }
+
+  /** Starts pg-boss in the same database. Its jobs share one group, whose limit is global. */
+  async startPgBoss(): Promise<{ add(count: number): Promise<void> } & AsyncDisposable> {
+    const boss = new PgBoss({
+      host: "127.0.0.1",
+      port: this.#storage.server!.port,
+      user: "postgres",
+    });
+    boss.on("error", console.error);
+    await boss.start();
+    await boss.createQueue("mail");
+    const options = { batchSize: SLOTS, groupConcurrency: SLOTS, burstWhenBatchFull: true };
+    const worker = await boss.work(
+      "mail",
+      options,
+      (jobs) => Promise.resolve(void (this.done += jobs.length)),
+    );
+    return {
+      async add(count) {
+        await boss.insert("mail", new Array(count).fill({ data: {}, group: { id: "all" } }));
+        // Otherwise, the measurement would include the wait for the next poll.
+        boss.notifyWorker(worker);
+      },
+      [Symbol.asyncDispose]: () => boss.stop(),
+    };
   }
 
   /** Returns the jobs per second, from the first call until the last `done`. */
@@ -109,27 +133,22 @@ class Service implements AsyncDisposable {
 
 async function compareRates(): Promise<Row[]> {
   await using service = await Service.create("PostgreSQL");
-  await using system = await service.start();
+  await using system = await service.start(SLOTS);
+  await using boss = await service.startPgBoss();
   const cases = [
-    ["one key, one burst", "wide", 1, BURST_JOBS, JOBS_PER_FILL],
-    ["1,000 keys, one burst", "ordered", KEYS, BURST_JOBS, BURST_JOBS / KEYS],
-    ["1,000 keys, 64 callers", "ordered", KEYS, CALLED_JOBS, 1],
+    ["one key, one burst", 1, BURST_JOBS, JOBS_PER_FILL],
+    ["1,000 keys, one burst", KEYS, BURST_JOBS, BURST_JOBS / KEYS],
+    ["1,000 keys, 64 callers", KEYS, CALLED_JOBS, 1],
   ] as const;
   const rows: Row[] = [];
-  for (const [name, plain, keys, jobs, perCall] of cases) {
-    const measure = (job: "queued" | typeof plain) => () =>
-      service.measureRate(
-        jobs / perCall,
-        jobs,
-        (n) => mailerOf(system, n % keys).start(job, perCall),
-      );
-    const results = await runRounds(ROUNDS, { queued: measure("queued"), plain: measure(plain) });
-    rows.push({
-      name,
-      unit: "/s",
-      aim: ">= 0.2",
-      ...compare(results, "queued", "plain", "no queue"),
+  for (const [name, keys, jobs, perCall] of cases) {
+    const measure = (call: (n: number) => unknown) => () =>
+      service.measureRate(jobs / perCall, jobs, call);
+    const results = await runRounds(ROUNDS, {
+      troupe: measure((n) => mailerOf(system, n % keys).start(perCall)),
+      boss: measure(() => boss.add(perCall)),
     });
+    rows.push({ name, unit: "/s", aim: ">= 1", ...compare(results, "troupe", "boss", "pg-boss") });
   }
   return rows;
 }
@@ -186,7 +205,7 @@ async function takeSample(service: Service, collectGarbage: () => void): Promise
       onRun();
     });
   await Promise.all([waitForRun(), control.resume()]);
-  const start = await measureWhenIdle(() => timed(() => mailerOf(system, 0).start("queued", 1)));
+  const start = await measureWhenIdle(() => timed(() => mailerOf(system, 0).start(1)));
   const next = await measureWhenIdle(() =>
     timed(() => {
       endRun();
@@ -210,7 +229,7 @@ async function fill(
   await control.pause();
   await callAll(
     count / perCall,
-    (n) => mailerOf(system, isSpread ? n : 0).start("queued", perCall),
+    (n) => mailerOf(system, isSpread ? n : 0).start(perCall),
   );
   await waitForBacklog(control, count);
 }
