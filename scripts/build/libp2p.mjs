@@ -18,8 +18,13 @@ export const LIBP2P_MODULES = [
 const DEFINE_REQUIRE = `import { createRequire as createRequireOfBundle } from "node:module";
 const require = createRequireOfBundle(import.meta.url ?? __filename);`;
 
-/** Many of the packages name the Apache License 2.0 without its text. TypeScript ships the text. */
-const APACHE_LICENCE = join(root, "node_modules", "typescript", "LICENSE.txt");
+/** Many of the packages name the Apache License 2.0 without its text. comlink ships the text. */
+const APACHE_LICENCE = join(root, "node_modules", "comlink", "LICENSE");
+
+/** Returns the terms of the licence without its appendix, which has comlink's own copyright. */
+function readApacheTerms() {
+  return readFileSync(APACHE_LICENCE, "utf8").split("APPENDIX:")[0];
+}
 
 /**
  * Writes the bundle, with the licences of its packages, into `folder`. Returns the written files.
@@ -42,7 +47,7 @@ export async function bundleLibp2p(folder) {
     sourcemap: false,
     legalComments: "eof",
     banner: { js: DEFINE_REQUIRE },
-    footer: { js: `/*\n${readFileSync(APACHE_LICENCE, "utf8")}*/` },
+    footer: { js: `/*\n${readApacheTerms()}*/` },
   });
   addLicences(metafile);
   return Object.keys(metafile.outputs);

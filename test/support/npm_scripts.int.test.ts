@@ -64,6 +64,20 @@ describe("the npm scripts with ignore-scripts=true", { skip: "deno" in process.v
     assert.deepEqual([installs("npm test"), installs("npm run build")], [false, true]);
   });
 
+  it("install again if a package does not have the locked version", async () => {
+    await using clone = await createClone();
+    beginInstall(clone);
+    await clone.write("scripts/build.mjs", "");
+    await clone.write("scripts/test.mjs", "");
+    const packages = { "node_modules/fast-check": { version: "5.0.1" } };
+    await clone.write("package-lock.json", JSON.stringify({ packages }));
+    const installsWith = async (version: string) => {
+      await clone.write("node_modules/fast-check/package.json", JSON.stringify({ version }));
+      return /^Installing/m.test(run(clone, "npm test").stderr);
+    };
+    assert.deepEqual([await installsWith("5.0.1"), await installsWith("4.0.0")], [false, true]);
+  });
+
   it("have no pre or post hook, which npm would skip", () => {
     const { scripts } = readManifest(".");
     const hooks = Object.keys(scripts).flatMap((name) => [`pre${name}`, `post${name}`]);
