@@ -18,13 +18,8 @@ import {
   toCrashes,
 } from "./series_setting.ts";
 
-/**
- * The range of the chance that a kind of message leads to a fault. It is lower for frequent kinds, such
- * as heartbeats, so that a system lasts until the rare kinds, such as votes.
- */
-const PERCENT = { frequent: [1, 32], rare: [8, 64] } as const;
-/** A kind of message is frequent if it has this fraction of the events of the run without faults. */
-const FREQUENT_SHARE = 0.01;
+/** The range of the chance that a kind of message, such as `tell vote`, leads to a fault. */
+const PERCENT = [4, 64] as const;
 /** The range of a pursuit's durations, as a multiple of a timer. The others must notice the absence. */
 const PURSUIT_TIMERS = [2.5, 4.5] as const;
 /** The fraction of pursuits that hold the actor's messages. They keep the others in doubt. */
@@ -138,17 +133,13 @@ export function drawPursuit(random: Random, setting: SeriesSetting): FaultSeries
 /** Returns a function that selects a limited number of arrivals, and favors some kinds of message. */
 function drawTrigger(
   random: Random,
-  { profile, actions }: SeriesSetting,
+  { profile }: SeriesSetting,
 ): (action: string) => boolean {
   const percents = new Map<string, number>();
   let left = countDensestSeries(profile);
   return (action) => {
     if (left === 0 || !RECEIPT.test(action)) return false;
-    const percent = percents.getOrInsertComputed(action, () => {
-      const isFrequent = (actions.get(action) ?? 0) > FREQUENT_SHARE * profile.moments.length;
-      const [least, greatest] = isFrequent ? PERCENT.frequent : PERCENT.rare;
-      return logUniform(random, least, greatest);
-    });
+    const percent = percents.getOrInsertComputed(action, () => logUniform(random, ...PERCENT));
     if (random.below(100) >= percent) return false;
     left--;
     return true;

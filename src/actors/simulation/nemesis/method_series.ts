@@ -72,14 +72,15 @@ export function drawMissedBroadcasts(
   const kind = random.next() < BROADCAST_LOSS_SHARE ? kinds[0]! : kinds.at(-1)!;
   const receivers = new Map<string, Set<Moment["thread"]>>();
   const lastSentIn = new Map<string, number | undefined>();
-  const broadcasts = new Set<string>();
-  /** A method is broadcast if one event has called it on several threads. */
+  const repeats = new Map<string, number>();
+  /** A method is broadcast if at least a third of its calls share their event with the previous one. */
   const findBroadcast = ({ sender, action, thread, sentIn }: Moment): string | false => {
     const key = `${sender} ${action}`;
     const { size } = receivers.getOrInsertComputed(action, () => new Set()).add(thread);
-    if (size > 1 && lastSentIn.get(key) === sentIn) broadcasts.add(action);
+    const balance = (repeats.get(action) ?? 0) + (lastSentIn.get(key) === sentIn ? 2 : -1);
+    repeats.set(action, balance);
     lastSentIn.set(key, sentIn);
-    return broadcasts.has(action) && key;
+    return size > 1 && balance >= 0 && key;
   };
   if (!setting.profile.moments.some((one) => isCall(one) && findBroadcast(one))) return undefined;
   return inTurns(random, setting, findBroadcast, ({ sender, action }, calls) => {
