@@ -1,4 +1,4 @@
-// The shared memory in which an actor's thread records how far the actor has got with the tells of
+// The shared memory in which an actor's thread records how far the actor has got with the calls of
 // one other thread. It needs no acknowledgements, and stays readable after a thread has died.
 
 /** The positions in a ledger's memory. */
@@ -11,7 +11,7 @@ export const LedgerState = {
   /** No tell has arrived yet. */
   unseen: 0,
   open: 1,
-  /** The sender's thread has exited, so the receiver reports the tells that it drops. */
+  /** The sender's thread has exited, so the receiver reports or passes on the tells. */
   released: 2,
   /** This state and the following ones give the tells back to the sender. */
   exited: 3,
@@ -29,9 +29,11 @@ export function isClosed(state: LedgerState): boolean {
   return state >= LedgerState.exited;
 }
 
-/** One thread's view of a ledger. The sender numbers its tells from 1, in 32 bits. */
+/** One thread's view of a ledger. The sender numbers its tells and its asks by name from 1. */
 export class TellLedger {
   readonly memory: Int32Array;
+  /** The index of the latest call that has arrived. Set only in the receiver's thread. */
+  lastReceived = 0;
 
   constructor(memory: Int32Array) {
     this.memory = memory;
@@ -63,6 +65,11 @@ export class TellLedger {
   /** Needs no atomic write, because the value is final only after a change of state or an exit. */
   begin(index: number): void {
     if (this.isAhead(index)) this.memory[BEGUN] = index;
+  }
+
+  /** Returns whether the actor has exited without beginning the call `index`. */
+  isGivenBack(index: number): boolean {
+    return isClosed(this.state) && this.isAhead(index);
   }
 
   /** Returns whether the tell `index` comes after every tell that the actor has begun. */

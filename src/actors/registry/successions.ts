@@ -1,13 +1,13 @@
 // Remembers the latest owner of each name, so that calls to a successor follow the earlier calls.
 
 import type { ActorId } from "../mod.ts";
-import type { NameRecord } from "./wire.ts";
+import { isRouter, type NameRecord } from "./wire.ts";
 
 /** The number of names from which those without a cached owner are forgotten. */
 const MAX_NAMES = 4_096;
 
 /** Returns a promise if calls that this node has sent to the actor `previous` may still come back. */
-export type AwaitEarlierCalls = (previous: ActorId) => Promise<void> | undefined;
+export type AwaitEarlierCalls = (previous: ActorId, isRouter: boolean) => Promise<void> | undefined;
 
 interface Owner {
   readonly id: ActorId;
@@ -31,12 +31,14 @@ export class Successions {
   }
 
   /** Records an owner that a lookup has found. Returns a promise if calls to it must wait. */
-  admit({ name, id, wasAwaited }: NameRecord): Promise<unknown> | undefined {
+  admit(record: NameRecord): Promise<unknown> | undefined {
+    const { name, id, wasAwaited } = record;
     const previous = this.#owners.get(name);
     if (previous?.id === id) return previous.ready;
     const owner: Owner = { id, wasAwaited: wasAwaited === true, ready: undefined };
     // The previous owner of any other name may be running, and may hang.
-    const returned = previous && wasAwaited && this.awaitEarlierCalls(previous.id);
+    const returned = previous && wasAwaited &&
+      this.awaitEarlierCalls(previous.id, isRouter(record));
     if (returned || previous?.ready) {
       owner.ready = Promise.all([previous?.ready, returned]).then(() => owner.ready = undefined);
     }

@@ -7,6 +7,7 @@ import {
   errorReason,
   type ExitReason,
 } from "../../actors/mod.ts";
+import { internalsOf } from "../../actors/node/context_impl.ts";
 import { ANY_MACHINE } from "../net/singleton_names.ts";
 import { REQUESTS_PER_TTL } from "./campaigner.ts";
 import { memoryStoreName, type Setting, storeCandidacy, voterCandidacy } from "./candidacies.ts";
@@ -101,7 +102,9 @@ export class Members {
 
   /** Stops all members gracefully: first the instance, and then the candidates. */
   async #stopAll(): Promise<void> {
-    const timeout = shutdownLimit(this.#spec) + CANDIDATE_STOP_TIMEOUT_MS;
+    const { hasBegun, leftMs } = internalsOf(this.#ctx).node.termination.backlogs;
+    const tellsMs = hasBegun ? leftMs : 0;
+    const timeout = tellsMs + shutdownLimit(this.#spec) + CANDIDATE_STOP_TIMEOUT_MS;
     const members = [...this.#running];
     // All voters must keep running until the instance has stopped, or its lease would expire.
     await Promise.allSettled(members.map((ref) => ref.with({ timeout }).ask.retire()));

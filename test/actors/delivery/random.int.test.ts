@@ -32,7 +32,7 @@ for (const kills of [false, true]) {
           void system.kill(owner);
         }
         await setImmediate();
-      });
+      }, { job: trial.chance(0.5) ? fromModule(url, "job") : undefined });
       // An ask on its way to a thread that exits is not repeated.
       const via = (name) => registry.via(name).with({ timeout: 60_000 }).ask;
       await eventually("the sender's calls", () => via("sender").finish(NAME));

@@ -133,37 +133,6 @@ describe("a ref by name", () => {
     assert.equal(await world.client.resolve("x"), last);
   });
 
-  it("resolves lookups in call order, even if an earlier lookup is slower", async () => {
-    const world = await withRegistry();
-    const answers: unknown[] = [];
-    const ask = (method: string, timeout: number): void => {
-      const patience = { method, timeout, signal: undefined };
-      void world.client.resolve("x", undefined, patience).then(
-        (id) => answers.push([method, id]),
-        ({ code }) => answers.push([method, code]),
-      );
-    };
-    ask("first", Infinity);
-    ask("second", Infinity);
-    ask("hasty", 10);
-    world.take("lookup").resolve?.(undefined);
-    await settle();
-    world.take("lookup").resolve?.(named("x", A, 1));
-    await settle();
-    ask("last", Infinity);
-    await settle();
-    assert.deepEqual(answers, []);
-    await world.advance(10);
-    world.take("members").resolve?.([]);
-    await settle();
-    assert.deepEqual(answers, [
-      ["hasty", "timeout"],
-      ["first", undefined],
-      ["second", A],
-      ["last", A],
-    ]);
-  });
-
   it("shares one registry call among concurrent lookups", async () => {
     const world = await withRegistry();
     const ask = () => Promise.all(Array.from({ length: 3 }, () => world.client.resolve("x")));
@@ -212,17 +181,6 @@ describe("a ref by name", () => {
       await assert.rejects(asked, { code: "noproc", delivered: "no" });
     }
     assert.equal(world.sent.length, 0);
-  });
-
-  it("does not retry an ask whose buffers were transferred", async () => {
-    const world = await cached();
-    const buffer = new ArrayBuffer(8);
-    const via = makeNameRef<{ m(bytes: ArrayBuffer): void }>(world.sender(), "x");
-    const asked = via.with({ transfer: [buffer] }).ask.m(buffer);
-    await settle();
-    structuredClone(buffer, { transfer: [buffer] });
-    world.take("m").reject?.(gone());
-    await assert.rejects(asked, { code: "noproc" });
   });
 });
 

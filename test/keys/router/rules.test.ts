@@ -94,13 +94,14 @@ for (const placement of ["local", { pool: "rooms" }] as const) {
       });
     }
 
-    it("reports its unstarted tells if the router is killed", async () => {
+    it("passes its unstarted tells to the next router if the router is killed", async () => {
       await using app = await open({ placement });
-      for (let n = 0; n < 10; n++) app.room("a").tell.work("tell", 100);
+      for (let n = 0; n < 10; n++) app.room("a").tell.work(`tell ${n}`, 100);
       await app.world.advance(250);
       await app.world.system.kill(await app.world.registry.waitFor("room"));
-      await app.world.advance(100);
-      assert.equal(app.deadLetters.length, 7);
+      await app.room("a").ask.ping();
+      const expected = [0, 1, 3, 4, 5, 6, 7, 8, 9].map((n) => `tell ${n}`);
+      assert.deepEqual([app.log, app.deadLetters], [expected, []]);
     });
 
     it("reports a method that blocks the mailbox once", async () => {

@@ -58,9 +58,9 @@ const POSTED_ENTRY_LENGTH = 2;
 const NAMED_TELL = 9;
 /** Marks a batch entry that sets `name` and `from` for the tells by name that follow it. */
 const ROUTE = 10;
-/** Marks a batch entry that sets the `index` of the next tell, from which the later ones count. */
+/** Marks a batch entry that sets the `index` of the next numbered call, from which later ones count. */
 const INDEX = 11;
-/** Marks a batch entry with an object that holds the rare fields of the next tell. */
+/** Marks a batch entry with an object that holds the rare fields of the next such call. */
 const RARE_FIELDS = 12;
 /** Like `ASK`, for an ask by name. */
 const NAMED_ASK = 13;
@@ -111,6 +111,11 @@ type Target = Pick<AskEnvelope, "to" | "method" | "meta" | "chain"> & {
 
 type Route = Pick<TellEnvelope, "name" | "from">;
 
+type Tracking = Pick<
+  TellEnvelope,
+  "index" | "ledger" | "movesBuffers" | "isInherited" | "hasWaited"
+>;
+
 /** Builds one {@linkcode PackedBatch} batch from envelopes that are sent together. */
 export class Packer {
   #packed: PackedBatch = [];
@@ -126,6 +131,7 @@ export class Packer {
     switch (envelope.kind) {
       case "ask":
         this.#aim(envelope, envelope.chain, envelope.from);
+        if (envelope.isByName) this.#writeTracking(envelope);
         this.#packed.push(
           envelope.indirect ? INDIRECT_ASK : envelope.isByName ? NAMED_ASK : ASK,
           envelope.id,
@@ -161,7 +167,7 @@ export class Packer {
     return packed;
   }
 
-  #writeTracking({ index, ledger, movesBuffers, isInherited, hasWaited }: TellEnvelope): void {
+  #writeTracking({ index, ledger, movesBuffers, isInherited, hasWaited }: Tracking): void {
     if (index !== this.#nextIndex) this.#packed.push(INDEX, index ?? null);
     this.#nextIndex = following(index);
     if ((ledger ?? movesBuffers ?? isInherited ?? hasWaited) === undefined) return;
@@ -295,19 +301,32 @@ class Unpacker {
   #namedAsk(): AskEnvelope {
     const ask = this.#ask();
     ask.isByName = true;
-    return ask;
+    return this.#readTracking(ask);
   }
 
   #tell(): TellEnvelope {
     const { to, method, meta } = this.#currentTarget();
     const weight = this.#next() as number;
     const [coded, cost] = [(weight & 1) === 1, weight >>> 1];
-    const [args, index] = [this.#list(), this.#nextIndex];
-    const tell: TellEnvelope = { kind: "tell", to, method, args, coded, cost, meta, index };
-    this.#nextIndex = following(index);
-    if (this.#rareFields !== undefined) Object.assign(tell, this.#rareFields);
+    const args = this.#list();
+    return this.#readTracking({
+      kind: "tell",
+      to,
+      method,
+      args,
+      coded,
+      cost,
+      meta,
+      index: undefined,
+    });
+  }
+
+  #readTracking<T extends RequestEnvelope>(call: T): T {
+    call.index = this.#nextIndex;
+    this.#nextIndex = following(call.index);
+    if (this.#rareFields !== undefined) Object.assign(call, this.#rareFields);
     this.#rareFields = undefined;
-    return tell;
+    return call;
   }
 
   #namedTell(): TellEnvelope {
