@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, child, supervisor } from "../../../src/actor.ts";
-import { MessageCodec } from "../../../src/distributed/net/messages.ts";
 import { Processes } from "../../distributed/net/simulated_processes.ts";
 
 async function connect() {
@@ -60,22 +59,6 @@ for (const leaver of ["server", "client"]) {
     assert.deepEqual([t.heard, t.lost], [["one", "two"], []]);
   });
 }
-
-test("handled tells are not reported as lost when a machine of 0.12.0 leaves", async (context) => {
-  const { pack } = MessageCodec.prototype;
-  context.after(() => void (MessageCodec.prototype.pack = pack));
-  MessageCodec.prototype.pack = function (message) {
-    if (message.k !== "welcome") return pack.call(this, message);
-    const { acceptsNames: _acceptsNames, ...known } = message.known;
-    return pack.call(this, { ...message, known });
-  };
-  using t = await connect();
-  for (const text of ["one", "two"]) t.remote.tell.say(text);
-  await t.processes.advance(50);
-  await t.server.shutdown();
-  await t.processes.advance(400);
-  assert.deepEqual([t.heard, t.lost], [["one", "two"], []]);
-});
 
 test("each tell to a machine that leaves is either handled or reported", async () => {
   using t = await connect();

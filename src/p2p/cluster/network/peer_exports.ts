@@ -174,7 +174,6 @@ export const PEER_EXPORT_POLICY: ExportPolicy = {
         rows: z.string(),
         vacant: z.array(text).max(MAX_VERSIONS_PER_REPLY),
         tombstones: z.string(),
-        unportable: z.object({ rows: z.string(), tombstones: z.string() }).optional(),
         shares: z.array(z.tuple([id, id])).max(MAX_VERSIONS_PER_REPLY),
         ...known,
       }),
