@@ -168,7 +168,7 @@ export function nameChanges(
 class ChangeIterator implements AsyncIterator<RegistryEvent, undefined> {
   readonly #watcher: WatchOwner;
   readonly #query: NameQuery;
-  readonly #backlog: Backlog;
+  readonly #backlog: ChangeCounter;
   #queue: { readonly event: RegistryEvent; readonly counts: boolean }[] = [];
   /** The resolvers of the `next()` calls that are waiting for an event. */
   #waiting: ((result: Result) => void)[] = [];
@@ -180,7 +180,7 @@ class ChangeIterator implements AsyncIterator<RegistryEvent, undefined> {
   constructor(watcher: WatchOwner, query: NameQuery, limit: number) {
     this.#watcher = watcher;
     this.#query = query;
-    this.#backlog = new Backlog(limit);
+    this.#backlog = new ChangeCounter(limit);
   }
 
   next(): Promise<Result> {
@@ -236,7 +236,7 @@ class ChangeIterator implements AsyncIterator<RegistryEvent, undefined> {
 }
 
 /** Counts a watcher's undelivered changes against a limit. */
-class Backlog {
+class ChangeCounter {
   readonly limit: number;
   #size = 0;
 
@@ -284,7 +284,7 @@ export function mailboxSink(
   end: () => void,
   onEnd: ((error: WatcherTooSlowError) => void) | undefined,
 ): { readonly sink: WatchSink; close(): void } {
-  const backlog = new Backlog(limit);
+  const backlog = new ChangeCounter(limit);
   let live = true;
   const tooSlow = (): void => {
     const error = new WatcherTooSlowError(limit);

@@ -1,4 +1,10 @@
 // Lets a cluster in which no copies exist yet share whatever is in its folders.
+//
+// The hash cache records the files that each shared folder had in earlier runs. If a folder no
+// longer matches those records, it may be on the wrong disk, so `scan/offline_check.ts` takes it
+// offline. Otherwise, followers would delete or replace their copies. A new cluster without a
+// network or earlier downloads has no such copies. It ignores the records instead, and shares the
+// folder as it is. Once this run has scanned a folder, copies may exist, and the usual rule applies.
 
 import type { ManifestStore, TimeSlicer } from "../../sharing/mod.ts";
 import type { FileIndex } from "./file_index.ts";
@@ -13,7 +19,7 @@ interface IndexState {
   readonly notes: IndexNotes;
 }
 
-/** Sets aside the records of earlier runs that would take a folder offline. */
+/** Decides whether a folder's records of earlier runs may be ignored, and removes them from the index. */
 export class FreshStart {
   readonly #state: IndexState;
   readonly #runStore: ManifestStore;
