@@ -35,6 +35,8 @@ test(
         command.stderr,
         new RegExp(`^error: troupe needs Node 26 or later${current}\\n.*nodejs\\.org\\n$`),
       );
+      // Earlier versions cannot parse the `using` declarations of the library.
+      if (parseInt(version) < 24) continue;
       for (const entry of ["mod", "actor", "lab", "testing"]) {
         const { stderr } = disguised(node(version), `dist/src/${entry}.js`);
         assert.match(stderr, new RegExp(`Error: troupe needs Node 26 .*${current}\\r?\\n`), entry);
