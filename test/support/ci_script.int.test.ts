@@ -69,13 +69,9 @@ describe(".ci/run", { skip: process.platform !== "linux" }, () => {
     });
   }
 
-  it("installs Node 26 only on a machine with an older version", async () => {
-    const installation = /^== Node 26: micromamba create .* nodejs=26$[^]*^3 passed, 0 failed\n$/m;
-    assert.match(
-      (await run(["test"], { "scripts/build/old_node.mjs": "exit 1" })).stdout,
-      installation,
-    );
-    assert.doesNotMatch((await run(["test"])).stdout, /micromamba/);
+  it("stops at once on an older Node", async () => {
+    const { status, stdout } = await run(["test"], { "scripts/build/old_node.mjs": "exit 1" });
+    assert.deepEqual([status, stdout], [1, ""]);
   });
 });
 
@@ -88,7 +84,7 @@ async function run(stages: readonly string[], commands: Record<string, string> =
       ${Object.entries(commands).map(([args, code]) => `"${args}") ${code} ;;`).join("\n")}
       test | scripts/test.mjs*) ${PASSING_TESTS} ;;
     esac`;
-  for (const program of ["npm", "node", "micromamba"]) {
+  for (const program of ["npm", "node"]) {
     await project.write(program, stub);
     chmodSync(join(project.path, program), 0o755);
   }
