@@ -28,7 +28,12 @@ export class LinkedQueue<T> {
   }
 
   push(item: T): QueueEntry<T> {
-    const entry: QueueEntry<T> = { item, previous: this.#last, next: undefined };
+    return this.link({ item, previous: undefined, next: undefined });
+  }
+
+  /** Appends an entry that is in no queue, such as an item that serves as its own entry. */
+  link(entry: QueueEntry<T>): QueueEntry<T> {
+    entry.previous = this.#last;
     if (this.#last === undefined) this.#first = entry;
     else this.#last.next = entry;
     this.#last = entry;
