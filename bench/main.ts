@@ -31,6 +31,7 @@ import { jobs } from "./keys/jobs.ts";
 import { queues } from "./keys/queues.ts";
 import { sentMessages } from "./keys/sent_messages.ts";
 import { rooms } from "./keys/rooms.ts";
+import { savina } from "./actors/savina.ts";
 import { service } from "./actors/service.ts";
 import { simulation } from "./lab/simulation.ts";
 import { singleton } from "./network/singleton.ts";
@@ -44,6 +45,7 @@ import { growthSection, indexSection, smallFilesSection, transfer } from "./shar
 const SECTIONS: readonly Section[] = [
   messages,
   actors,
+  savina,
   keys,
   durableKeys,
   rooms,
