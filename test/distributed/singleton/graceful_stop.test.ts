@@ -71,3 +71,28 @@ for (const maxRestarts of [0, 5]) {
     assert.equal(starts, 1);
   });
 }
+
+for (const [ms, expected] of [[3_000, ["run", "cleanup"]], [60_000, ["cleanup"]]] as const) {
+  test(`queued tells do not change how long a shutdown waits for a method of ${ms} ms`, async () => {
+    const log: string[] = [];
+    const start = actor((ctx) => {
+      ctx.onTerminate(() => void log.push("cleanup"));
+      const wait = (ms: number) =>
+        new Promise<void>((resolve) => ctx.clock.setTimeout(resolve, ms));
+      return {
+        run: () => wait(ms).then(() => log.push("run")),
+        save: () => wait(600).then(() => log.push("save")),
+      };
+    }, { interleaving: ["run"] });
+    const root = supervisor({}, [singleton({ name: "cron", start, lease: UNUSED_STORE })]);
+    await using sim = await simulate({ seed: 1, root });
+    await sim.event("singleton.elected");
+    const { ask, tell } = sim.registry.via("cron");
+    ask.run().catch(() => {});
+    await sim.advance(100);
+    tell.save();
+    tell.save();
+    await sim.system.shutdown();
+    assert.deepEqual(log, ["save", "save", ...expected]);
+  });
+}
