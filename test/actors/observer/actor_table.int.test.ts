@@ -359,7 +359,8 @@ test("a group keeps the keys and the work of a thread that has died", async (t) 
   system.terminate(node);
   const after = await eventually("the exit of the keys", async () => {
     const counts = await read();
-    return counts.running < 40 && counts;
+    // A survey can miss the thread before `node.down` is emitted.
+    return counts.exited > 0 && counts;
   });
   assert.deepEqual([after.running, after.exited, after.crashes], [40 - lost, lost, lost]);
   assert.ok(after.handled >= before.handled);

@@ -8,14 +8,7 @@ import { constant, simulate } from "../../../src/testing.ts";
 import { eventually } from "../../support/eventually.ts";
 import type saysGoodbye from "../runtime/fixtures/says_goodbye.ts";
 import type { EchoProtocol } from "../runtime/support.ts";
-import {
-  CREW,
-  fixture,
-  nextEvent,
-  sharedSystem,
-  spawnEcho,
-  withSystem,
-} from "../runtime/support.ts";
+import { CREW, fixture, sharedSystem, spawnEcho, withSystem } from "../runtime/support.ts";
 
 const system = await sharedSystem();
 
@@ -100,16 +93,14 @@ test("unregister() with a ref removes the name only if that actor owns it", asyn
   assert.equal(await system.registry.whereis("name"), undefined);
 });
 
-test("a tell by name becomes a dead letter if its buffer was detached during the lookup", async (t) => {
+test("a tell by name detaches its buffer before the lookup, so a second tell throws", async (t) => {
   const system = await withSystem(t);
   await spawnEcho(system, { name: "greedy" });
   const bytes = new ArrayBuffer(8);
   const { tell } = system.registry.via<EchoProtocol>("greedy").with({ transfer: [bytes] });
-  const dead = nextEvent(system, "deadletter");
   tell.size(bytes);
-  tell.size(bytes);
-  const { method, why } = (await dead).data;
-  assert.deepEqual([method, why], ["size", "not_cloneable"]);
+  assert.ok(bytes.detached);
+  assert.throws(() => tell.size(bytes), { code: "not_cloneable" });
 });
 
 test("a ref by name reaches the name's current owner", async () => {
