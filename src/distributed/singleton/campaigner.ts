@@ -1,6 +1,7 @@
 // The actor that competes for a singleton's lease in a lease store. It takes the place of the
 // voter, and needs no thread, disk or list of machines.
 
+import { INTERNAL_ACTORS } from "../../actors/cell/internal_actors.ts";
 import { settledWithin } from "../../actors/clock.ts";
 import {
   createLease,
@@ -16,6 +17,7 @@ import {
   type ActorRef,
   type AnyRef,
 } from "../../actors/mod.ts";
+import { internalsOf } from "../../actors/node/context_impl.ts";
 import { describeFailure } from "../database/clients.ts";
 import type { StoreView } from "./leaders.ts";
 import type { CandidateProtocol, MemberProtocol } from "./member.ts";
@@ -64,6 +66,7 @@ export function defineCampaigner(
   options: CampaignerOptions,
 ): ActorDefinition<void, CandidateProtocol> {
   return actor((ctx: ActorContext): CandidateProtocol => {
+    INTERNAL_ACTORS.set(internalsOf(ctx).cell, true);
     const campaigner = new Campaigner(ctx, options);
     ctx.onTerminate(() => settledWithin(ctx.clock, campaigner.stop(), RELEASE_TIMEOUT_MS));
     return {

@@ -1,6 +1,7 @@
 // The actor that manages a singleton on one machine that can lead. It starts the machine's
 // candidate, which is a voter or a campaigner, and runs the instance during each term.
 
+import { INTERNAL_ACTORS } from "../../actors/cell/internal_actors.ts";
 import { HEALTH_CHECK, type Lease, leaseHolds } from "../../actors/lease.ts";
 import {
   actor,
@@ -63,6 +64,7 @@ export function defineMember(
   candidacy: Candidacy,
 ): ActorDefinition<void, MemberProtocol> {
   return actor(async (ctx: ActorContext): Promise<MemberProtocol> => {
+    INTERNAL_ACTORS.set(internalsOf(ctx).cell, true);
     const { backoff } = spec;
     let term = { machine: candidacy.owner, startedAt: 0, delayAfter: 0 };
     let failures = 0;

@@ -1,6 +1,7 @@
 // The actor that votes for one machine of a singleton. It has its own thread, so that the program's
 // actors cannot delay heartbeats.
 
+import { INTERNAL_ACTORS } from "../../actors/cell/internal_actors.ts";
 import { type Lease, leaseHolds } from "../../actors/lease.ts";
 import {
   actor,
@@ -11,6 +12,7 @@ import {
   isAbnormal,
   type RegistryEvent,
 } from "../../actors/mod.ts";
+import { internalsOf } from "../../actors/node/context_impl.ts";
 import { type Config, firstRecord, type Profile, PROFILES } from "../election/mod.ts";
 import {
   formatSingletonName,
@@ -75,6 +77,7 @@ export type VoterProtocol = CandidateProtocol & {
 /** The actor that takes part in a singleton's leader election on behalf of one machine. */
 export const singletonVoter: ActorDefinition<VoterArgs, VoterProtocol> = actor(
   async (ctx: ActorContext, args: VoterArgs): Promise<VoterProtocol> => {
+    INTERNAL_ACTORS.set(internalsOf(ctx).cell, true);
     const lock = args.isSimulated ? undefined : await lockFolder(ctx, args.folder);
     try {
       const record = await openRecord(ctx, args.folder, args.machine, args.voters);

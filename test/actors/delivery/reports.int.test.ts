@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { actor, child, createSystem, supervisor } from "../../../src/actor.ts";
+import { actor, child, createSystem, singleton, supervisor } from "../../../src/mod.ts";
 
 const mailer = actor((ctx) => ({
   send() {},
@@ -68,4 +68,14 @@ describe("a dead letter", () => {
     ref.tell.send();
     assert.deepEqual(t.reports.filter((text) => text.startsWith("The tell")), []);
   });
+});
+
+it("troupe's own tells between the parts of a singleton are not printed", async () => {
+  const lease = { claim: () => 1, read() {}, release() {} };
+  const root = supervisor({}, [singleton({ name: "cron", start: mailer, lease, local: true })]);
+  await using t = await start({ root });
+  const member = await t.system.registry.waitFor("cron/a");
+  await t.system.stop(member);
+  member.tell.end();
+  assert.deepEqual(t.reports, []);
 });
