@@ -10,7 +10,7 @@ import type { MessageBody } from "../../actors/key_protocol/messages.ts";
 import { FAILED_JOB_METHOD } from "../../actors/key_protocol/storage.ts";
 import { repeatedRepairError } from "../retries.ts";
 import type { EndedAttempt } from "../state/changes.ts";
-import { isQueued } from "./schedule.ts";
+import { isQueued } from "./queued/stored_lanes.ts";
 import type { SavedData } from "../state/saved_data.ts";
 import type { Transaction } from "../state/transaction.ts";
 import type { JobChanges } from "./job_changes.ts";

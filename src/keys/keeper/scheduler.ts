@@ -39,8 +39,6 @@ export interface Work {
   retryAt?: number;
   /** Whether the key was repaired, which voids earlier reads and a stored backoff. */
   isHurried?: boolean;
-  /** Whether no scan can find the work, so that it must stay in memory. */
-  isUnlisted?: boolean;
   /** The time at which a crash of the key or of its thread last interrupted an attempt. */
   interruptedAt?: number;
 }
@@ -200,9 +198,7 @@ export class WorkScheduler {
       return;
     }
     if (this.#pushed.has(work.id)) return;
-    if (this.#pushed.size >= MAX_TRACKED_TASKS && !work.isUnlisted) {
-      return this.expect(work.position);
-    }
+    if (this.#pushed.size >= MAX_TRACKED_TASKS) return this.expect(work.position);
     this.#pushed.set(work.id, work);
     if (!this.#isDraining) void this.#timing.detach(() => this.#drain());
   }

@@ -83,6 +83,24 @@ test("a job that a replica's crash has interrupted returns to a paused queue", a
   assert.deepEqual({ waiting, begun }, { waiting: 1, begun: [] });
 });
 
+for (const cause of ["stop", "crash"]) {
+  test(`a job that a ${cause} of its keyed() child has interrupted returns to a paused queue`, async () => {
+    await using app = await openMailer(SETTINGS["on SQLite"]);
+    await app.ask.start({ name: "x", ms: 600_000 });
+    assert.deepEqual(await app.runsAfter(1_000), ["x"]);
+    await app.control.pause();
+    if (cause === "crash") await app.world.faults.crash("mailer");
+    else {
+      const root = app.world.registry.via("troupe.root").with({ timeout: 130_000 }).ask;
+      await root.terminateChild("mailer");
+      await root.restartChild("mailer");
+    }
+    assert.deepEqual(await app.countAfter(40_000), { waiting: 1, running: 0 });
+    const [{ waiting, begun }] = (await app.stored.get("a")).jobs;
+    assert.deepEqual({ waiting, begun }, { waiting: 1, begun: [] });
+  });
+}
+
 test("an interrupted job returns to a paused queue although a call has restarted its key", async () => {
   await using app = await openMailer(SETTINGS["on SQLite"]);
   await app.ask.start({ name: "x", ms: 60_000 });

@@ -4,12 +4,19 @@ import { JOB_ENTRIES_METHOD } from "../../../actors/key_protocol/storage.ts";
 import { applyOverlay, type Changes, type Overlay } from "../../state/changes.ts";
 import { encodeId, idAfter } from "../../storage/entry_ids.ts";
 import { readUnchanged } from "../../storage/entry_pages.ts";
-import { isQueued, type JobId, type Position } from "../schedule.ts";
+import type { JobId, Position } from "../schedule.ts";
 import { jobsIn, selectEntry } from "../stored_jobs.ts";
 import type { EntryRange, StoredEntry } from "../../storage/records.ts";
 import type { SavedData } from "../../state/saved_data.ts";
 import type { EntryCache } from "./entry_cache.ts";
-import { AFTER_QUEUED, type IdEntry, type Lane, movingIdsIn, queuedIdsIn } from "./stored_lanes.ts";
+import {
+  AFTER_QUEUED,
+  type IdEntry,
+  isQueued,
+  type Lane,
+  movingIdsIn,
+  queuedIdsIn,
+} from "./stored_lanes.ts";
 
 /** The number of records that are read at a time. Each can have 4 MiB. */
 export const RECORDS_PER_READ = 100;

@@ -2,11 +2,12 @@
 
 import type { StoredJob, StoredJobs } from "../../../actors/key_protocol/stored_key.ts";
 import { idAfter } from "../../storage/entry_ids.ts";
-import { type BegunJob, dueOf, isQueued, listBegun, type Position } from "../../jobs/schedule.ts";
+import { type BegunJob, dueOf, listBegun, type Position } from "../../jobs/schedule.ts";
 import { jobsIn, parseSchedule, SCHEDULE_ENTRY } from "../../jobs/stored_jobs.ts";
 import {
   AFTER_QUEUED,
   BEFORE_QUEUED,
+  isQueued,
   type LaneSchedule,
   type QueuedRecord,
 } from "../../jobs/queued/stored_lanes.ts";

@@ -1,14 +1,7 @@
 // Tracks which jobs of one `keyed()` child run, are late or fail, for the status and for warnings.
 
-import {
-  type BegunJob,
-  dueOf,
-  isQueued,
-  listBegun,
-  NO_JOBS,
-  type Schedule,
-} from "../../jobs/schedule.ts";
-import type { LaneSchedule } from "../../jobs/queued/stored_lanes.ts";
+import { type BegunJob, dueOf, listBegun, NO_JOBS, type Schedule } from "../../jobs/schedule.ts";
+import { isQueued, type LaneSchedule } from "../../jobs/queued/stored_lanes.ts";
 import { type JobStatus, MAX_EXAMPLES } from "../../../actors/key_protocol/status.ts";
 import { FailingLanes } from "../failing_lanes.ts";
 import type { StateKeeper } from "../keeper.ts";
