@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SystemEvent } from "../../../src/actor.ts";
+import { errorReason } from "../../../src/actors/exit_reason.ts";
 import { IncidentLog } from "../../../src/actors/observer/incident_log.ts";
 import { toPlainData } from "../../../src/actors/observer/plain_data.ts";
 import { deriveProgramName } from "../../../src/actors/observer/program_name.ts";
@@ -18,6 +19,20 @@ test("IncidentLog records a crash with its causes, and ignores orderly exits", (
   const [crash, ...others] = log.incidents;
   assert.deepEqual([crash?.subject, crash?.detail, others], ["cart", "Error: outer", []]);
   assert.match(crash?.stack ?? "", /^Error: outer\n\s+at [^]*Caused by: TypeError: inner\n\s+at /);
+});
+
+test("IncidentLog shows the standard fields of a thrown object, and hides the others", () => {
+  const log = new IncidentLog(() => undefined);
+  const objects = [{ code: 42 }, { message: "declined", card: "secret" }, { code: ["secret"] }];
+  for (const thrown of objects) {
+    log.add(event("actor.exited", "main/1", { reason: errorReason(thrown) }));
+  }
+  assert.deepEqual(log.incidents.map(({ detail }) => detail), [
+    "Error: A non-Error value was thrown: { code: 42 }",
+    'Error: A non-Error value was thrown: { message: "declined", ... }',
+    "Error: A non-Error value was thrown: { ... }",
+  ]);
+  assert.doesNotMatch(JSON.stringify(log.incidents), /secret|object Object/);
 });
 
 test("IncidentLog names the actors of a thread that crashes, and reports no crash twice", () => {

@@ -195,7 +195,7 @@ test("the details of an error list its inner errors, and the fields of a thrown 
   const errors = new ActorErrors("/system.js");
   const all = new AggregateError([new RangeError("first"), { code: 7 }], "all failed");
   assert.match(errors.trace(all)!, /Inner error 1 of 2: RangeError: first[^]*2 of 2: { ?code: 7/);
-  assert.match(describeError(toError({ code: 42 })), /thrown: { ?code: 42/);
+  assert.match(describeError(toError({ code: 42, id: 7 })), /thrown: { ?code: 42, id: 7/);
 });
 
 test("a failed start has the causes and places of its error", () => {
