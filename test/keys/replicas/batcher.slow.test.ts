@@ -54,21 +54,15 @@ test("Batcher runs each item once, and fails only those that keep failing", () =
   return fc.assert(fc.property(items, fc.constantFrom(3, Infinity), check), { numRuns: 20 });
 });
 
-test("after a slow request, Batcher waits a few iterations for the items that follow a result", () =>
+test("on a busy thread, Batcher delays an item by only one iteration of the event loop", () =>
   runInVirtualTime(async (ctx) => {
     const { clock, signal } = ctx;
     const host = { clock, yield: (resume) => clock.setTimeout(resume, 1) };
-    const batches = [];
     const batcher = new Batcher({ host, signal, patienceMs: 1_000, warn() {} }, async (batch) => {
-      batches.push(batch);
-      await ctx.sleep(100);
+      await ctx.sleep(20);
       return batch;
     });
-    const first = batcher.add("first", 1);
-    await ctx.sleep(50);
-    const waiting = batcher.add("waiting", 1);
-    await first;
-    await ctx.sleep(3);
-    await Promise.all([waiting, batcher.add("following", 1)]);
-    assert.deepEqual(batches, [["first"], ["waiting", "following"]]);
+    const began = clock.now();
+    for (let n = 0; n < 10; n++) await batcher.add(n, 1);
+    assert.equal(clock.now() - began, 10 * (20 + 1));
   }));

@@ -10,8 +10,6 @@ const MAX_ITEMS = 1_000;
 const FULL_BATCH_ITEMS = 16;
 /** If requests take longer, an additional round trip costs more than that overlap gains. */
 const QUICK_REQUEST_MS = 5;
-/** After a slow request, a small batch waits for up to this many iterations of the event loop. */
-const GATHERING_YIELDS = 4;
 const MAX_CHARACTERS = 2 ** 22;
 export const RETRY_DELAY_MS = 100;
 /** A shorter wait for a lock is not worth a warning. */
@@ -46,8 +44,7 @@ export class Batcher<I, O> {
   /** The items that were busy on their own. The halves of a batch do not wait behind them. */
   readonly #locked = new LinkedQueue<Job<I, O>[]>();
   #isRunning = false;
-  /** The duration of the latest successful request. */
-  #requestMs: number | undefined;
+  #wasQuick = false;
 
   /** @param run returns the results of the first items. The other items are sent again. */
   constructor(options: BatcherOptions, run: (items: I[]) => Promise<readonly O[]>) {
@@ -67,7 +64,7 @@ export class Batcher<I, O> {
     while (this.#fresh.size + this.#retries.size + this.#locked.size > 0) {
       let limit = MAX_ITEMS;
       if (this.#fresh.size < FULL_BATCH_ITEMS) {
-        await this.#gather();
+        await new Promise<void>((resolve) => this.#options.host.yield(resolve));
         // In a single batch, all callers would wait together, while this thread has nothing to do.
         if (this.#wasQuick && this.#fresh.size >= 2 * FULL_BATCH_ITEMS) {
           limit = Math.min(limit, this.#fresh.size / 2);
@@ -78,24 +75,6 @@ export class Batcher<I, O> {
       if (this.#locked.size > 0) await this.#send(this.#locked.shift()!);
     }
     this.#isRunning = false;
-  }
-
-  get #wasQuick(): boolean {
-    return (this.#requestMs ?? Infinity) < QUICK_REQUEST_MS;
-  }
-
-  /**
-   * A result often leads to further items through several actors, as when one job's outcome lets
-   * the next job begin. If they miss the next request, they lose a whole round trip.
-   */
-  async #gather(): Promise<void> {
-    const { host } = this.#options;
-    // On a busy thread, each iteration is long.
-    const end = host.clock.now() + (this.#wasQuick ? 0 : (this.#requestMs ?? 0) / 4);
-    for (let count = 0; count < GATHERING_YIELDS; count++) {
-      await new Promise<void>((resolve) => host.yield(resolve));
-      if (this.#fresh.size >= FULL_BATCH_ITEMS || host.clock.now() >= end) return;
-    }
   }
 
   #takeBatch(limit: number): Job<I, O>[] {
@@ -113,7 +92,7 @@ export class Batcher<I, O> {
       const { host } = this.#options;
       const sentAt = host.clock.now();
       const results = await this.#run(jobs.map(({ item }) => item));
-      this.#requestMs = host.clock.now() - sentAt;
+      this.#wasQuick = host.clock.now() - sentAt < QUICK_REQUEST_MS;
       const resolve = (): void => results.forEach((result, index) => jobs[index]!.resolve(result));
       if (this.#fresh.size < FULL_BATCH_ITEMS) resolve();
       else host.yield(resolve);
