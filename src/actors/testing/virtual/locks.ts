@@ -117,7 +117,7 @@ function isValid(name: string, options: LockOptions, callback: unknown): boolean
 }
 
 export function patchLocks(): void {
-  const { locks } = Reflect.get(globalThis, "navigator") ?? {};
+  const { locks } = Object(Reflect.get(globalThis, "navigator"));
   patchFunctions(locks && Object.getPrototypeOf(locks), {
     request({ environment, real }, name, ...rest) {
       const [options, callback] = rest.length > 1 ? [rest[0] ?? {}, rest[1]] : [{}, rest[0]];
