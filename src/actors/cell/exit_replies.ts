@@ -60,6 +60,9 @@ export class ExitReplies {
     const cell = this.#cell;
     if (cell.state === "dead") {
       termination.afterRelease(cell, () => receivedTells.passOn(tell, cell));
+    } else if (tell.isHeld && !cell.isStopped) {
+      // A proxy whose target is gone can outlast the start of its successor.
+      receivedTells.passOn(tell, cell);
     } else if (this.#tells.length < MAX_HELD_CREDITS) this.#tells.push(tell);
     else receivedTells.drop(tell, "overrun");
   }

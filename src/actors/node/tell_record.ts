@@ -33,16 +33,14 @@ export class TellRecord {
     else this.entries.push(toRun(tell));
   }
 
-  /** Removes one tell, which may split a run. */
-  remove(index: number): void {
+  /** Removes one tell, which may split a run. Returns whether the record had the tell. */
+  remove(index: number): boolean {
     const { entries } = this;
     const at = entries.findLastIndex((entry) => (index - entry.index! | 0) >= 0);
     const entry = entries[at];
-    if (entry === undefined || (indexAfter(entry) - index | 0) <= 0) return;
-    if (entry.kind !== "run") return void entries.splice(at, 1);
-    const before = { ...entry, count: index - entry.index | 0 };
-    const after = { ...entry, index: index + 1 | 0, count: entry.count - before.count - 1 };
-    entries.splice(at, 1, ...[before, after].filter(({ count }) => count > 0));
+    if (entry === undefined || (indexAfter(entry) - index | 0) <= 0) return false;
+    entries.splice(at, 1, ...entry.kind === "run" ? splitRun(entry, index) : []);
+    return true;
   }
 
   /** Removes the tells that have begun, and returns the number of entries that remain. */
@@ -71,6 +69,13 @@ export function toRun(entry: RecordEntry): TellRun {
 export function reportEntry(base: NodeBase, to: ActorId, entry: RecordEntry, why: string): void {
   const { method, count, indirect } = toRun(entry);
   for (let left = count; left > 0; left--) base.deadLetter(to, method, why, { indirect });
+}
+
+/** Returns the parts of `run` before and after the tell `index`. */
+function splitRun(run: TellRun, index: number): TellRun[] {
+  const before = { ...run, count: index - run.index | 0 };
+  const after = { ...run, index: index + 1 | 0, count: run.count - before.count - 1 };
+  return [before, after].filter(({ count }) => count > 0);
 }
 
 function continues(run: TellRun, { method, indirect, index }: TellEnvelope): boolean {
