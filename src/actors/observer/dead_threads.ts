@@ -30,7 +30,8 @@ export class DeadThreads {
     string,
     { readonly running: Map<unknown, string>; readonly past: Shares }
   >();
-  #latest: ReadonlyMap<string, Measurements> = new Map();
+  /** The last reply of each thread. A survey can miss a thread before its exit is announced. */
+  readonly #latest = new Map<string, Measurements>();
   readonly #dead: Shares = new Map();
 
   add(event: LiveEvent): void {
@@ -58,6 +59,7 @@ export class DeadThreads {
     this.#keys.delete(node);
     for (const label of running.values()) shareOf(shares, label).running++;
     const { groups = [], actors = [] } = this.#latest.get(node) ?? {};
+    this.#latest.delete(node);
     for (const group of groups) {
       const share = shareOf(shares, identify(group));
       const members = actors.filter((actor) => actor.group === group.key);
@@ -79,7 +81,7 @@ export class DeadThreads {
     // A thread that has exited since its reply is already counted.
     const living = survey.threads.flatMap(({ node, state }) => state === "zombie" ? [] : node);
     const latest = new Map([...survey.measurements].filter(([node]) => living.includes(node)));
-    this.#latest = latest;
+    for (const [node, thread] of latest) this.#latest.set(node, thread);
     const unplaced = new Map(this.#dead);
     const complete = (group: MeasuredGroup): MeasuredGroup => {
       const dead = unplaced.get(identify(group));
