@@ -48,7 +48,13 @@ function actorsSeeNoViolation(history: History): Iterable<string> {
 
 function* deliveryIsAtMostOnce(history: History): Iterable<string> {
   for (const acted of history.all("acted")) {
-    if (countOutcomes(history, acted.action.id) > 1) yield `${describe(acted)} was duplicated`;
+    const { id } = acted.action;
+    // A thread that has been declared dead can still begin a tell that is reported as lost.
+    const mayHaveRun = history.all("dead letter", { id, why: "lost" }).length > 0 &&
+      history.all("handled", { id }).length > 0;
+    if (countOutcomes(history, id) > (mayHaveRun ? 2 : 1)) {
+      yield `${describe(acted)} was duplicated`;
+    }
   }
 }
 

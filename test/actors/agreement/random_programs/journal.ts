@@ -14,7 +14,7 @@ export type Entry =
   | { kind: "acted"; actor: string; action: Action; target: string }
   | { kind: "handled"; actor: string; id: number }
   | { kind: "settled"; id: number; delivered: "yes" | "no" | "maybe" }
-  | { kind: "dead letter"; id: number }
+  | { kind: "dead letter"; id: number; why: string }
   | { kind: "ending"; actor: string; ending: Ending }
   | { kind: "cleanup"; actor: string; hasCrashed: boolean }
   | { kind: "cleaned"; actor: string; reason: string }

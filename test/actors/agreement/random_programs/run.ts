@@ -77,9 +77,9 @@ function recordEvents(system: ActorSystem, journal: Journal): void {
   system.on("node.down", ({ node, data }) => {
     journal.write({ kind: "thread exited", node, reason: data.reason.kind });
   });
-  system.on("deadletter", ({ data: { method } }) => {
+  system.on("deadletter", ({ data: { method, why } }) => {
     if (!method.startsWith(METHOD_PREFIX)) return;
-    journal.write({ kind: "dead letter", id: Number(method.slice(METHOD_PREFIX.length)) });
+    journal.write({ kind: "dead letter", id: Number(method.slice(METHOD_PREFIX.length)), why });
   });
 }
 
