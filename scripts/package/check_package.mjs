@@ -245,7 +245,7 @@ function checkInstallations(tarball) {
   const knownImports = [
     "actors/runtime/core/import_module",
     ...Array(2).fill("actors/runtime/threads/run_script"),
-    ...Array(2).fill("actors/testing/virtual/modules/sources"),
+    ...Array(2).fill("simulation/testing/virtual/modules/sources"),
     "lab/sweep/runtime_resolvers",
   ];
   const knownResolutions = [

@@ -70,7 +70,7 @@ export function* checkLayering(source) {
         `imports ${target}: in src/keys, only src/keys/replicas may import src/distributed`,
       );
     } else if (
-      CLIENT_LAYERS.includes(layer) && target.startsWith("src/actors/") &&
+      CLIENT_LAYERS.includes(layer) && /^src\/(actors|simulation)\//.test(target) &&
       !CLIENT_IMPORTS.test(target)
     ) {
       yield violation(node, `imports ${target}, which is internal: use src/actors/mod.ts`);

@@ -4,7 +4,7 @@ import { descendants, violation } from "./source.mjs";
 
 /** Matches the layers whose objects are created for each actor, message or simulated world. */
 const HOT_LAYERS =
-  /^(?!src\/lab\/).*\/(actors|supervision|keyed|keeper|sqlite|pool|registry|election|peer|runtime|core|simulation)$/;
+  /^(?!src\/lab\/).*\/(actors|supervision|keyed|keeper|sqlite|pool|registry|election|peer|runtime|core|simulation|entry)$/;
 
 /**
  * Reports functions that V8 retains, with everything they reference, until a full garbage

@@ -3,7 +3,7 @@
 /**
  * The layers of src/, lowest first. A folder may import only from earlier rows. Folders in the same
  * row must not import each other.
- * The seven parts follow one another, so their order is enforced too.
+ * The eight parts follow one another, so their order is enforced too.
  */
 export const LAYERS = [
   ["src/actors/util"],
@@ -11,12 +11,13 @@ export const LAYERS = [
   ["src/actors/supervision"],
   ["src/actors/registry"],
   ["src/actors/runtime/core"],
-  ["src/actors/runtime/threads", "src/actors/simulation"],
+  ["src/actors/runtime/threads"],
   ["src/actors/observer"],
   ["src/actors/control"],
   ["src/actors/pool"],
   ["src/actors/runtime"],
-  ["src/actors/testing"],
+  ["src/simulation"],
+  ["src/simulation/entry", "src/simulation/testing"],
   ["src/distributed/election"],
   ["src/distributed/voter"],
   ["src/distributed/net", "src/distributed/database"],

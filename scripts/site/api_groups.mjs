@@ -10,7 +10,7 @@ const TASKS = /** @type {const} */ ([
   ],
   [
     "Start a system",
-    /^src\/actors\/runtime\/((create|lazy)_system\.ts|threads\/|core\/(?!inspect|fault))/,
+    /^src\/(simulation\/entry\/|actors\/runtime\/(threads\/|core\/(?!inspect|fault)))/,
   ],
   [
     "Store the state of keys",
@@ -24,8 +24,8 @@ const TASKS = /** @type {const} */ ([
   ["Connect machines", /^src\/(distributed\/(net|singleton|voter)\/|actors\/lease\.ts)/],
   ["Inject faults", /^src\/(actors\/runtime\/(core\/)?fault|p2p\/cluster\/(api\/)?fault)/],
   ["Run a file-sharing cluster", /^src\/(p2p|distributed\/election)\//],
-  ["Test in a simulation", /^src\/actors\/simulation\//],
-  ["Check histories and crash recovery", /^src\/actors\/testing\//],
+  ["Test in a simulation", /^src\/simulation\/(?!testing\/)/],
+  ["Check histories and crash recovery", /^src\/simulation\/testing\//],
   ["Write a scenario", /^src\/lab\/(programs|scenario|system|core\/schedule)\//],
   ["Run a scenario", /^src\/(lab\/(run\/|core\/(?!statistics))|cli\/lab\/)/],
   ["Analyze results", /^src\/(lab\/(core\/statistics|summary)|web)\//],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { failureSignature } from "../../src/actors/simulation/search/shrinking.ts";
+import { failureSignature } from "../../src/simulation/search/shrinking.ts";
 import { actor, type AnyRef, child, fromModule, keyed, supervisor } from "../../src/mod.ts";
 import { simulate } from "../../src/testing.ts";
 import { simulatedStorage } from "../keys/replicas/simulated.ts";

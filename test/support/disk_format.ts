@@ -1,7 +1,7 @@
 // The file system features of the simulated disks in the sharing tests, chosen with `TEST_DISK`.
 
 import process from "node:process";
-import type { DiskFormat } from "../../src/actors/simulation/disk/disk_model.ts";
+import type { DiskFormat } from "../../src/simulation/disk/disk_model.ts";
 
 /** The values of `TEST_DISK`. */
 export const DISK_FORMATS: Readonly<Record<string, DiskFormat>> = {

@@ -47,21 +47,30 @@ describe("scripts/purity.mjs rejects", () => {
   refuses("imports that violate the layering, including type imports", {
     "src/actors/a.ts": ['import type { B } from "./registry/mod.ts";', "export type A = B;"],
     "src/distributed/election/a.ts": ['export { b } from "../../actors/b.ts";'],
-    "src/actors/runtime/threads/a.ts": ['await import("../../simulation/b.ts");'],
+    "src/actors/runtime/threads/a.ts": ['await import("../../../simulation/b.ts");'],
     "src/p2p/peer/b.ts": ['import "../../../workers/peer.ts";', 'import "../../mod.ts";'],
     "src/keys/router/a.ts": ['import "../../distributed/net/b.ts";'],
     "src/attic/a.ts": ["export {};"],
   }, [
     /^src\/actors\/a.ts:1: imports src\/actors\/registry\/mod.ts: .* may not depend on src\/actors\/registry/m,
     /^src\/distributed\/election\/a.ts:1: imports src\/actors\/b.ts: src\/distributed\/election imports nothing/m,
-    /^src\/actors\/runtime\/threads\/a.ts:1: .*may not depend on src\/actors\/simulation/m,
+    /^src\/actors\/runtime\/threads\/a.ts:1: .*may not depend on src\/simulation/m,
     /^src\/p2p\/peer\/b.ts:1: imports workers\/peer.ts: src\/ may import only/m,
     /^src\/p2p\/peer\/b.ts:2: imports src\/mod.ts, but a layer may not import an entry/m,
     /^src\/keys\/router\/a.ts:1: .*only src\/keys\/replicas may/m,
     /^src\/attic\/a.ts:1: is in a folder that scripts/m,
   ]);
 
-  const parts = ["actors", "distributed/net", "keys", "p2p/cluster", "lab", "web/page", "cli"];
+  const parts = [
+    "actors",
+    "simulation",
+    "distributed/net",
+    "keys",
+    "p2p/cluster",
+    "lab",
+    "web/page",
+    "cli",
+  ];
   for (const [i, part] of parts.slice(0, -1).entries()) {
     const later = parts.slice(i + 1);
     const toSrc = "../".repeat(part.split("/").length);

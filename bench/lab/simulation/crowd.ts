@@ -1,6 +1,6 @@
 import process from "node:process";
 import { ElectionWorld } from "../../../test/support/random_elections/mod.ts";
-import { uniform } from "../../../src/actors/simulation/mod.ts";
+import { uniform } from "../../../src/simulation/mod.ts";
 import type { Row } from "../../harness/section.ts";
 
 const PEERS = 10_000;

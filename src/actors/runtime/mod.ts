@@ -1,13 +1,10 @@
 /**
- * Actor systems that run on worker threads or in a simulation.
+ * Actor systems that run on worker threads, and their pools.
  *
  * @module
  */
 export * from "./threads/mod.ts";
 export type { SystemEventMap } from "./core/events/event_map.ts";
-export { createSystem } from "./create_system.ts";
-export { lazySystem } from "./lazy_system.ts";
-export type * from "../simulation/mod.ts";
 export type { PoolState } from "../pool/health.ts";
 export type { MapOptions, PoolOptions, PoolStopOptions, TaskOptions } from "../pool/options.ts";
 export type { Pool, PoolOwner } from "../pool/pool.ts";

@@ -2,7 +2,7 @@
 
 import { haveSameBytes } from "../../actors/codec/buffers.ts";
 import { keyedRandom } from "../../actors/mod.ts";
-import type { GeneratedContent } from "../../actors/simulation/mod.ts";
+import type { GeneratedContent } from "../../simulation/mod.ts";
 
 const BLOCK_BYTES = 2 ** 16;
 

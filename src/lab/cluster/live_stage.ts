@@ -3,7 +3,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { tabulateLatency } from "../../actors/simulation/network/latency.ts";
+import { tabulateLatency } from "../../simulation/network/latency.ts";
 import { startCluster } from "../../p2p/cluster/start_cluster.ts";
 import { makeFolder } from "../../actors/runtime/threads/disk/make_folder.ts";
 import { measuresBusyTime } from "../../actors/runtime/threads/event_loop_load.ts";

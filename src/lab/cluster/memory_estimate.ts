@@ -1,7 +1,7 @@
 // Estimates the peak memory of one run from its schedule.
 
 import { keyedRandom } from "../../actors/mod.ts";
-import { MAX_KEPT_BYTES, MIN_SHARED_BYTES } from "../../actors/simulation/disk/shared_blocks.ts";
+import { MAX_KEPT_BYTES, MIN_SHARED_BYTES } from "../../simulation/disk/shared_blocks.ts";
 import type { Mode } from "../core/results/run_result.ts";
 import type { PlannedWork, Schedule } from "../core/schedule/schedule.ts";
 import { defaultTargetOf, type WorkDetails } from "./work_keys.ts";

@@ -2,7 +2,7 @@
 
 import type { SystemEvent } from "../../actors/mod.ts";
 import { trace } from "../../actors/runtime/core/events/listeners.ts";
-import { FileContents } from "../../actors/simulation/disk/file_contents.ts";
+import { FileContents } from "../../simulation/disk/file_contents.ts";
 import { createSimulatedCluster } from "../../p2p/cluster/simulated_cluster.ts";
 import { mutantPeer } from "../election/mutants/mod.ts";
 import type { GeneratedFile } from "./generated_file.ts";

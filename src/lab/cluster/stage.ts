@@ -3,7 +3,7 @@
 
 import { type ActorDefinition, keyedRandom, type SystemEvent } from "../../actors/mod.ts";
 import type { LoadTable } from "../../actors/runtime/core/thread_load.ts";
-import type { Latency } from "../../actors/simulation/network/latency.ts";
+import type { Latency } from "../../simulation/network/latency.ts";
 import type { Cluster, ClusterSettings } from "../../p2p/cluster/mod.ts";
 import { peerIds } from "../../p2p/cluster/targets.ts";
 import type { PeerArgs, PeerProtocol } from "../../p2p/peer/mod.ts";

@@ -1,7 +1,7 @@
 // The state of a run on a worker thread, in shared memory. The thread that owns the worker can read
 // it while the worker is in an endless loop, and after the worker has died.
 
-import { activity, type ActivityListener } from "../../actors/simulation/activity.ts";
+import { activity, type ActivityListener } from "../../simulation/activity.ts";
 
 /** The indexes of the numbers. */
 const [IS_CANCELLED, IS_HEAP_EXHAUSTED, STEPS, NOW, START, STALL_TIMEOUT] = [0, 1, 2, 3, 4, 5];

@@ -1,6 +1,6 @@
 // Selects the part of a run that fits in a sequence diagram, and spaces its rows.
 
-import { TEST } from "../../actors/simulation/trace/trace_recorder.ts";
+import { TEST } from "../../simulation/trace/trace_recorder.ts";
 import { isClientName } from "../system/client_names.ts";
 import {
   addArrivals,

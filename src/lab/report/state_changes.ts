@@ -1,6 +1,6 @@
 // Describes the `state` events of an actor by the fields that they change.
 
-import { formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
+import { formatTraceValue } from "../../simulation/trace/format_value.ts";
 import { printable } from "../../actors/util/text.ts";
 
 /** The fields of a `state` event, without the name of its actor. */

@@ -1,7 +1,7 @@
 // Shows the messages of a workload's clients in the trace as they cross the clients' own links.
 
-import { formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
-import { TEST, type TraceEntry } from "../../actors/simulation/trace/trace_recorder.ts";
+import { formatTraceValue } from "../../simulation/trace/format_value.ts";
+import { TEST, type TraceEntry } from "../../simulation/trace/trace_recorder.ts";
 
 /** An ask or a tell of a client. */
 export interface ClientCall {

@@ -4,7 +4,7 @@ import { isNodeBuffer, toNodeBuffer } from "../../actors/codec/buffers.ts";
 import { isMap, isObject, isSet, kindOf, setOwnProperty } from "../../actors/codec/deep_copy.ts";
 import { isRef } from "../../actors/refs/make_ref.ts";
 import { isNameRef } from "../../actors/refs/name_refs.ts";
-import { cloneAsMessage } from "../../actors/testing/model.ts";
+import { cloneAsMessage } from "../../simulation/testing/model.ts";
 import { isError } from "../../actors/util/is_error.ts";
 
 /**

@@ -4,7 +4,7 @@ import { type ActorId, kernelId, nodeOf, type SystemEvent } from "../../actors/m
 import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
 import { MAIN } from "../../actors/runtime/core/kernel.ts";
 import type { PostedMessage, PostedRequest } from "../../actors/runtime/core/posted_messages.ts";
-import { TEST, type TraceEntry } from "../../actors/simulation/trace/trace_recorder.ts";
+import { TEST, type TraceEntry } from "../../simulation/trace/trace_recorder.ts";
 
 /** A request or a reply, with the fields that the trace of a simulation has for it. */
 export type SentMessage = Pick<TraceEntry, "kind" | "by" | "to" | "method" | "at">;

@@ -1,8 +1,8 @@
 // Calls the checks that a user's module exports, once or until they pass.
 
 import type { CheckResult } from "../core/results/run_result.ts";
-import { getPlatformHooks } from "../../actors/simulation/ambient.ts";
-import { HistoryObserver } from "../../actors/simulation/search/coverage.ts";
+import { getPlatformHooks } from "../../simulation/ambient.ts";
+import { HistoryObserver } from "../../simulation/search/coverage.ts";
 import type { Experiment } from "../core/experiment.ts";
 import type { PlannedCheck } from "../core/schedule/schedule.ts";
 import type { SystemModule, SystemRun } from "./api.ts";

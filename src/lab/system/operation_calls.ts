@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { DEFAULT_ASK_TIMEOUT } from "../../actors/options.ts";
 import type { HostedFaults } from "../../actors/runtime/core/faults/system_faults.ts";
-import { provesNoEffect } from "../../actors/testing/history.ts";
+import { provesNoEffect } from "../../simulation/testing/history.ts";
 
 /** The calls of one operation so far. */
 export interface CallTally {

@@ -2,7 +2,7 @@
 // and whether the system still serves them.
 
 import { Refusal, toError } from "../../actors/mod.ts";
-import type { ClientPace } from "../../actors/testing/history.ts";
+import type { ClientPace } from "../../simulation/testing/history.ts";
 import { printable } from "../../actors/util/text.ts";
 import type { CheckResult, TraceLine } from "../core/results/run_result.ts";
 import { PROGRESS } from "../core/checks/built_in_checks.ts";

@@ -1,10 +1,10 @@
 // Fires the faults of a simulated system just before the events and steps at which they are aimed.
 
 import type { HostedFaults } from "../../actors/runtime/core/faults/system_faults.ts";
-import { type Injection, MomentWatcher } from "../../actors/simulation/nemesis/moment_watcher.ts";
-import type { ReachedMoment, RunFaults } from "../../actors/simulation/nemesis/profile.ts";
-import type { ScheduledFault } from "../../actors/simulation/nemesis/schedule.ts";
-import type { Targets } from "../../actors/simulation/nemesis/targets.ts";
+import { type Injection, MomentWatcher } from "../../simulation/nemesis/moment_watcher.ts";
+import type { ReachedMoment, RunFaults } from "../../simulation/nemesis/profile.ts";
+import type { ScheduledFault } from "../../simulation/nemesis/schedule.ts";
+import type { Targets } from "../../simulation/nemesis/targets.ts";
 import type { FiredFault } from "../core/results/run_result.ts";
 import type { Experiment } from "../core/experiment.ts";
 import { roundToGrid } from "../core/randomness.ts";

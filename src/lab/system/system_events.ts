@@ -3,7 +3,7 @@
 import type { ExitReason, NodeId, SystemEvent } from "../../actors/mod.ts";
 import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
 import type { ActorSystem } from "../../actors/runtime/mod.ts";
-import { formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
+import { formatTraceValue } from "../../simulation/trace/format_value.ts";
 import { isError } from "../../actors/util/is_error.ts";
 import { readMessage } from "./actor_errors.ts";
 

@@ -1,8 +1,8 @@
 // A history that also writes each operation to the trace of its run.
 
 import { toError } from "../../actors/mod.ts";
-import { escapeTraceText, formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
-import { History, type Operation } from "../../actors/testing/history.ts";
+import { escapeTraceText, formatTraceValue } from "../../simulation/trace/format_value.ts";
+import { History, type Operation } from "../../simulation/testing/history.ts";
 import type { OperationCalls } from "./operation_calls.ts";
 
 /** The data of a `lab.operation` trace line. */

@@ -3,9 +3,10 @@
 import type { ActorContext, ActorDefinition, Disk, Protocol } from "../../actors/mod.ts";
 import { peer, type PeerArgs, peerName } from "../peer/mod.ts";
 import { type Carry, withSimulatedLines } from "../peer/wire.ts";
-import type { ActorSystem, DiskControls, SimulatedSystem } from "../../actors/runtime/mod.ts";
-import { SimulatedFaults } from "../../actors/simulation/simulated_faults.ts";
-import { SimulatedWorld } from "../../actors/simulation/system.ts";
+import type { ActorSystem } from "../../actors/runtime/mod.ts";
+import type { DiskControls, SimulatedSystem } from "../../simulation/mod.ts";
+import { SimulatedFaults } from "../../simulation/simulated_faults.ts";
+import { SimulatedWorld } from "../../simulation/system.ts";
 import type { CrashKind, SimulatedClusterOptions } from "./api.ts";
 import type { NetworkFolders, PeerFolders } from "./cluster_backend.ts";
 import type { ClusterBackend, CrashTarget, SystemOpenOptions } from "./cluster_backend.ts";

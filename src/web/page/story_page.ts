@@ -6,8 +6,8 @@ import { pluralize } from "../../actors/util/text.ts";
 import { html, htmlPage, type Markup } from "../../lab/report/html.ts";
 import { ROW_HEIGHT_PX, SequenceGrid } from "../../lab/report/sequence_grid.ts";
 import type { TraceLine } from "../../lab/run/mod.ts";
-import type { SeedFailedError, TraceEntry } from "../../actors/simulation/mod.ts";
-import type { CrashFailedError } from "../../actors/testing/every_crash.ts";
+import type { SeedFailedError, TraceEntry } from "../../simulation/mod.ts";
+import type { CrashFailedError } from "../../simulation/testing/every_crash.ts";
 import { getCausalChain } from "./history/causes.ts";
 import { RunHistory } from "./history/history.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { overloadedError } from "../../../src/keys/overload/errors.ts";
-import { findCaller } from "../../../src/actors/testing/virtual/real_calls.ts";
+import { findCaller } from "../../../src/simulation/testing/virtual/real_calls.ts";
 import { actor } from "../../../src/actor.ts";
 import { simulate } from "../../../src/testing.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Campaign, ElectionWorld, runChaos } from "../../support/random_elections/mod.ts";
-import { constant } from "../../../src/actors/simulation/network/latency.ts";
+import { constant } from "../../../src/simulation/network/latency.ts";
 import { budget } from "../../support/budget.ts";
 
 /** `npm run nightly` runs 200 000. */

@@ -9,7 +9,7 @@ import { MessageCodec } from "../../../src/distributed/net/messages.ts";
 import { exportPolicyOf } from "../../../src/distributed/net/remote/export_policy.ts";
 import { MemoryNetwork } from "../../../src/distributed/net/transport/memory_transport.ts";
 import type { ActorSystem } from "../../../src/actors/runtime/mod.ts";
-import { SimulatedWorld } from "../../../src/actors/simulation/system.ts";
+import { SimulatedWorld } from "../../../src/simulation/system.ts";
 
 /** Processes that share one virtual time. The machine `name` has the address `name:1`. */
 export class Processes implements Disposable {

@@ -11,7 +11,7 @@ import {
   singleton,
   supervisor,
 } from "../../../src/mod.ts";
-import { createSimulatedSystem } from "../../../src/actors/simulation/mod.ts";
+import { createSimulatedSystem } from "../../../src/simulation/mod.ts";
 import type { WorldControls } from "../../../src/testing.ts";
 import { budget } from "../../support/budget.ts";
 import { jobOf, Journal, UNUSED_STORE } from "./job.ts";

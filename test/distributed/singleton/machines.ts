@@ -20,7 +20,7 @@ import { MessageCodec } from "../../../src/distributed/net/messages.ts";
 import type { Shared } from "../../../src/distributed/net/remote/export_policy.ts";
 import { PEER_EXPORT_POLICY } from "../../../src/p2p/cluster/network/peer_exports.ts";
 import { proverOf } from "../../../src/distributed/net/membership/secret.ts";
-import { SimulatedWorld } from "../../../src/actors/simulation/system.ts";
+import { SimulatedWorld } from "../../../src/simulation/system.ts";
 
 export interface Machine {
   readonly system: SimulatedSystem;

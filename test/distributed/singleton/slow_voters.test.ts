@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { singleton, supervisor } from "../../../src/mod.ts";
-import { createSimulatedSystem } from "../../../src/actors/simulation/mod.ts";
+import { createSimulatedSystem } from "../../../src/simulation/mod.ts";
 import { jobOf, Journal } from "./job.ts";
 
 const PLACES = ["cron/a", "cron/b", "cron/c"];

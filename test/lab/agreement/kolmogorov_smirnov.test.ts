@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { kolmogorovSmirnov } from "./kolmogorov_smirnov.ts";
-import { Draws } from "../../../src/actors/simulation/draws.ts";
+import { Draws } from "../../../src/simulation/draws.ts";
 
 /** `n` numbers from `from` to `from + 1`, all equally likely. */
 function uniform(key: string, n: number, from = 0): number[] {

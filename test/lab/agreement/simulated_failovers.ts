@@ -1,7 +1,7 @@
 import { PROFILES } from "../../../src/distributed/election/mod.ts";
 import { ElectionWorld } from "../../support/random_elections/mod.ts";
-import { Draws } from "../../../src/actors/simulation/draws.ts";
-import { empirical } from "../../../src/actors/simulation/network/latency.ts";
+import { Draws } from "../../../src/simulation/draws.ts";
+import { empirical } from "../../../src/simulation/network/latency.ts";
 import type { LiveFailovers } from "./live_failovers.ts";
 import { CALM } from "./live_failovers.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { PlannedFault, Schedule } from "../../../src/lab/scenario/mod.ts";
-import { ddmin } from "../../../src/actors/simulation/search/shrinking.ts";
+import { ddmin } from "../../../src/simulation/search/shrinking.ts";
 import { type Probe, searchSmallest } from "../../../src/lab/shrink/search.ts";
 
 const plenty = { runs: 100_000, ms: Infinity };

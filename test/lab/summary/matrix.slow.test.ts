@@ -6,7 +6,7 @@ import {
   runsNeeded,
 } from "../../../src/lab/summary/matrix.ts";
 import { holm } from "../../../src/lab/core/statistics/significance.ts";
-import { Draws } from "../../../src/actors/simulation/draws.ts";
+import { Draws } from "../../../src/simulation/draws.ts";
 import { failover, result } from "./results.ts";
 
 function run(seed: number, failovers: number[], spurious: number, unavailable: number, ms: number) {

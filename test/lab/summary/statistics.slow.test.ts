@@ -10,7 +10,7 @@ import {
 import { ecdf } from "../../../src/lab/core/statistics/descriptive.ts";
 import { parseStat } from "../../../src/lab/core/statistics/stat.ts";
 import type { RunResult } from "../../../src/lab/run/mod.ts";
-import { Draws } from "../../../src/actors/simulation/draws.ts";
+import { Draws } from "../../../src/simulation/draws.ts";
 import { failover, result } from "./results.ts";
 import { readSamples } from "../../../src/lab/summary/read_samples.ts";
 

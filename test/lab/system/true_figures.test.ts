@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimulatedHost } from "../../../src/actors/simulation/simulated_host.ts";
+import { SimulatedHost } from "../../../src/simulation/simulated_host.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { cleanups } from "./chain.ts";
 import { runChain } from "./chain_support.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { constant } from "../../../src/actors/simulation/mod.ts";
+import { constant } from "../../../src/simulation/mod.ts";
 import { actor, child, createCluster } from "../../../src/mod.ts";
 
 test("close() lets every peer stop gracefully, even if that takes over 10 s in all", async () => {

@@ -8,10 +8,10 @@ import type {
   Random,
 } from "../../../src/actors/mod.ts";
 import { DiskError } from "../../../src/actors/mod.ts";
-import type { Inode } from "../../../src/actors/simulation/disk/changes.ts";
-import type { DiskFormat } from "../../../src/actors/simulation/disk/disk_model.ts";
-import { DiskModel, statOf } from "../../../src/actors/simulation/disk/disk_model.ts";
-import { Draws } from "../../../src/actors/simulation/draws.ts";
+import type { Inode } from "../../../src/simulation/disk/changes.ts";
+import type { DiskFormat } from "../../../src/simulation/disk/disk_model.ts";
+import { DiskModel, statOf } from "../../../src/simulation/disk/disk_model.ts";
+import { Draws } from "../../../src/simulation/draws.ts";
 import { TEST_DISK } from "../../support/disk_format.ts";
 
 /** A fault to inject: gives the code of the error that `operation` on `path` shall fail with. */

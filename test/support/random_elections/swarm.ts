@@ -1,12 +1,8 @@
 // Generates the cluster size, latencies, clocks and faults of an election-only run from a seed
 // (swarm testing).
 
-import { Draws } from "../../../src/actors/simulation/draws.ts";
-import {
-  exponential,
-  type Latency,
-  uniform,
-} from "../../../src/actors/simulation/network/latency.ts";
+import { Draws } from "../../../src/simulation/draws.ts";
+import { exponential, type Latency, uniform } from "../../../src/simulation/network/latency.ts";
 import type { ClockFault } from "./voter.ts";
 
 /**

@@ -19,7 +19,7 @@ import {
   NEVER,
   stepDownAt,
 } from "../../../src/distributed/election/mod.ts";
-import { Draws } from "../../../src/actors/simulation/draws.ts";
+import { Draws } from "../../../src/simulation/draws.ts";
 import type { ObservedEvent } from "../../../src/lab/election/invariants/mod.ts";
 
 type Write = Effect & { readonly kind: "persist" };

@@ -13,16 +13,16 @@ import {
   stepDownAt,
   type StepFunction,
 } from "../../../src/distributed/election/mod.ts";
-import { Draws } from "../../../src/actors/simulation/draws.ts";
+import { Draws } from "../../../src/simulation/draws.ts";
 import { EventHeap } from "../../../src/actors/util/heap.ts";
-import type { Latency } from "../../../src/actors/simulation/network/latency.ts";
+import type { Latency } from "../../../src/simulation/network/latency.ts";
 import {
   cleanRules,
   type LinkRules,
   mergeLinkRules,
   type ScheduleArrival,
   SimulatedLink,
-} from "../../../src/actors/simulation/network/link.ts";
+} from "../../../src/simulation/network/link.ts";
 import {
   type ObservedEvent,
   TraceChecker,

@@ -16,8 +16,8 @@ import { PEER_EXPORT_POLICY } from "../../../p2p/cluster/network/peer_exports.ts
 import { proverOf } from "../../../distributed/net/membership/secret.ts";
 import { loadMessageCodec } from "../../../distributed/net/transport/load_codec.ts";
 import { peerName } from "../../../p2p/peer/directory.ts";
-import { SIMULATION_EPOCH_MS } from "../../../actors/simulation/thread_loop.ts";
-import { SimulatedWorld } from "../../../actors/simulation/system.ts";
+import { SIMULATION_EPOCH_MS } from "../../../simulation/thread_loop.ts";
+import { SimulatedWorld } from "../../../simulation/system.ts";
 import { peerOf, uriOf } from "../../../distributed/voter/voter_id.ts";
 import { SystemEventFeed, TraceChecker, type Violation } from "../../election/invariants/mod.ts";
 import { GenerationFeeds } from "../../election/invariants/system_events.ts";

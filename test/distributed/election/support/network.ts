@@ -13,7 +13,7 @@ import {
 import type { Voter } from "../../../support/random_elections/voter.ts";
 import { ElectionWorld } from "../../../support/random_elections/world.ts";
 import type { ObservedEvent } from "../../../../src/lab/election/invariants/mod.ts";
-import { uniform } from "../../../../src/actors/simulation/network/latency.ts";
+import { uniform } from "../../../../src/simulation/network/latency.ts";
 import { Broken, type Judge, makeJudge, type Observer } from "./judge.ts";
 import { seeded } from "./random.ts";
 

@@ -1,6 +1,6 @@
 // Random numbers that a seed determines, for tests.
 
-import { Draws } from "../../../../src/actors/simulation/draws.ts";
+import { Draws } from "../../../../src/simulation/draws.ts";
 
 /** Numbers from 0 to below 1. */
 export function seeded(seed: number): () => number {

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Draws } from "../../../../src/actors/simulation/draws.ts";
+import { Draws } from "../../../../src/simulation/draws.ts";
 import type { RunResult, Samples } from "../../../../src/lab/core/results/run_result.ts";
 import { compare } from "../../../../src/lab/summary/compare.ts";
 import { computeMatrixFigures } from "../../../../src/lab/summary/matrix.ts";

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Campaign, generateSwarm, runChaos } from "../../../support/random_elections/mod.ts";
 import { mutantOf, MUTANTS, stepWith } from "../../../../src/lab/election/mutants/mod.ts";
 import { verify } from "../../../../src/lab/election/model/mod.ts";
-import { uniform } from "../../../../src/actors/simulation/network/latency.ts";
+import { uniform } from "../../../../src/simulation/network/latency.ts";
 
 /**
  * More than any of them takes: a restarted peer that breaks its promise is found after some 14,000.

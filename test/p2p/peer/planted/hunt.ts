@@ -2,8 +2,8 @@ import type { ActorDefinition, Protocol, SystemEvent } from "../../../../src/act
 import { keyedRandom } from "../../../../src/actors/mod.ts";
 import { createCluster } from "../../../../src/mod.ts";
 import type { SimulatedCluster } from "../../../../src/mod.ts";
-import { uniform } from "../../../../src/actors/simulation/mod.ts";
-import { someBytes } from "../../../actors/simulation/stormy_run.ts";
+import { uniform } from "../../../../src/simulation/mod.ts";
+import { someBytes } from "../../../simulation/stormy_run.ts";
 
 /** A peer under test: what runs in place of the real one. */
 export type PeerUnderTest = ActorDefinition<never, Protocol> | undefined;

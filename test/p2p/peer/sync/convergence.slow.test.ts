@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
 import { type Disk, keyedRandom } from "../../../../src/actors/mod.ts";
-import type { DiskControls } from "../../../../src/actors/simulation/api.ts";
+import type { DiskControls } from "../../../../src/simulation/api.ts";
 import { withoutNumber } from "../../../../src/p2p/sharing/mod.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 import { budget } from "../../../support/budget.ts";

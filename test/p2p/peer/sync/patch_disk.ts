@@ -1,7 +1,7 @@
 // Injects faults into single methods of the simulated disks.
 
 import type { Disk } from "../../../../src/actors/mod.ts";
-import { DiskModel } from "../../../../src/actors/simulation/disk/disk_model.ts";
+import { DiskModel } from "../../../../src/simulation/disk/disk_model.ts";
 import type { FoldersWorld } from "../../cluster/folders_world.ts";
 
 type Methods = Required<Disk>;

@@ -1,0 +1,74 @@
+// Implements `BroadcastChannel` for simulated threads. A channel reaches only those of its own world
+// and of the test, and closes when its thread exits.
+
+import { AsyncResource } from "node:async_hooks";
+import workerThreads from "node:worker_threads";
+import type { SimulatedEnvironment } from "../../ambient.ts";
+import { ENVIRONMENT, patchClass, type VirtualImplementation, wrapFunction } from "./patch.ts";
+import { scheduleImmediate } from "./time.ts";
+
+interface Channel extends EventTarget {
+  readonly name: string;
+  postMessage(message: unknown): void;
+  close(): void;
+}
+
+/** The global class. That of `node:worker_threads` is the same, or a subclass. */
+const RealChannel = Reflect.get(globalThis, "BroadcastChannel") as new (name: string) => Channel;
+
+/** The open channels of simulated threads. For the runtime, they are closed. */
+const simulated = new Map<Channel, {
+  readonly environment: SimulatedEnvironment;
+  readonly context: AsyncResource;
+  readonly exitListener: Disposable;
+}>();
+
+/** The world of each channel that an actor has opened and not closed, even after its thread's exit. */
+const worlds = new WeakMap<Channel, object>();
+
+const open: VirtualImplementation = ({ environment, real }) => {
+  const channel = ENVIRONMENT.run(undefined, real) as Channel;
+  channel.close();
+  worlds.set(channel, environment.world);
+  if (environment.hasExited()) return channel;
+  const exitListener = environment.onExit(() => simulated.delete(channel));
+  simulated.set(channel, { environment, context: new AsyncResource("troupe"), exitListener });
+  return channel;
+};
+
+/** Sends a copy of `message` to the other simulated channels with the name of `sender`. */
+function deliver(sender: Channel, message: unknown): void {
+  const world = worlds.get(sender);
+  for (const [receiver, { environment, context }] of simulated) {
+    if (receiver === sender || receiver.name !== sender.name) continue;
+    if (world !== undefined && world !== environment.world) continue;
+    const event = new MessageEvent("message", { data: structuredClone(message) });
+    const dispatch = (): unknown => simulated.has(receiver) && receiver.dispatchEvent(event);
+    context.runInAsyncScope(() => scheduleImmediate(environment, dispatch));
+  }
+}
+
+export function patchChannels(): void {
+  wrapFunction(RealChannel.prototype, "postMessage", (real) =>
+    function (this: Channel, ...args) {
+      if (!worlds.has(this)) real.apply(this, args);
+      else if (!simulated.has(this)) return;
+      else {
+        const relay = ENVIRONMENT.run(undefined, () => new RealChannel(this.name));
+        try {
+          real.apply(relay, args);
+        } finally {
+          relay.close();
+        }
+      }
+      deliver(this, args[0]);
+    });
+  wrapFunction(RealChannel.prototype, "close", (real) =>
+    function (this: Channel) {
+      simulated.get(this)?.exitListener[Symbol.dispose]();
+      simulated.delete(this);
+      worlds.delete(this);
+      real.call(this);
+    });
+  for (const target of [globalThis, workerThreads]) patchClass(target, "BroadcastChannel", open);
+}

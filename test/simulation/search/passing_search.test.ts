@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { actor } from "../../../src/actor.ts";
+import { everySeed } from "../../../src/testing.ts";
+import { warningsIn } from "../../support/spelling.ts";
+
+const idle = actor(() => ({}));
+
+describe("everySeed() without a failing seed", () => {
+  it("prints the first error that crashed an actor, unless failOnError is set", async () => {
+    const search = (options) =>
+      warningsIn(() =>
+        everySeed(4, async (world) => {
+          const audit = actor(() => ({
+            add: () => void (world.seed > "1" && BigInt(`x${world.seed}`)),
+          }));
+          (await world.spawn(audit, undefined, { name: "audit" })).tell.add();
+          await world.advance(100);
+        }, options)
+      );
+    assert.deepEqual(await search({ failOnError: false }), []);
+    assert.deepEqual(await search({ failOnError: () => false }), []);
+    const [warning, ...more] = await search({});
+    assert.match(
+      warning!,
+      /^In seed 2, audit crashed with SyntaxError: .*x2.* at .*passing_search/,
+    );
+    assert.deepEqual(more, []);
+  });
+
+  it("fails if a fault targets a name that no seed had", async () => {
+    const search = (inject) =>
+      everySeed(3, async (world) => {
+        await world.spawn(idle, undefined, { name: world.seed === "2" ? "standby" : "primary" });
+        if (world.seed !== "2") inject(world.world);
+      });
+    await search((world) => world.link("main", "standby", { blocked: true }));
+    await assert.rejects(search((world) => world.link("main", "stnadby", { blocked: true })), {
+      code: "search_inconclusive",
+      message: /world\.link: .*"stnadby".*standby/,
+    });
+    await assert.rejects(
+      search((world) => world.disk("primray").crash()),
+      /world\.disk.*"primray"/,
+    );
+  });
+
+  it("accepts a disk fault for an actor that has not used its disk", async () => {
+    await everySeed(1, async (world) => {
+      await world.spawn(idle, undefined, { name: "local", placement: "local" });
+      world.world.disk("local").change({ full: true });
+    });
+  });
+});
