@@ -1,72 +1,40 @@
-// Runs one workload several times on one runtime, and prints the CPU milliseconds of each run.
+// Runs one workload several times as one contestant, and prints the CPU milliseconds of each run.
 
 import assert from "node:assert/strict";
-import { createRequire } from "node:module";
 import process from "node:process";
-import type { ActorContext, ActorRef, Protocol } from "../../../src/actor.ts";
-import { type Init, type Ref, type Runtime, WORKLOADS } from "./workloads.ts";
+import type { SystemOptions } from "../../../src/actor.ts";
+import { type Job, type Runner, type Size, WORKLOADS } from "./workloads.ts";
 
 const RUNS = 5;
 
-interface NactMessage {
-  readonly method: string;
-  readonly argument: unknown;
+export type Contestant = "nact" | "troupe" | "observer" | "threads" | "simulation";
+
+/** Each contestant loads only its own modules, because `troupe/testing` patches the platform. */
+const CONTESTANTS: Readonly<Record<Contestant, () => Promise<Runner>>> = {
+  nact: async () => (await import("./nact.ts")).runOnNact(job),
+  troupe: () => startSystem({ observe: false }),
+  observer: () => startSystem({ observe: { name: `savina-${process.pid}` } }),
+  threads: async () => (await import("./two_threads.ts")).runOnTwoThreads(job),
+  async simulation() {
+    const { simulate } = await import("../../../src/testing.ts");
+    const { runOnOneThread } = await import("./one_thread.ts");
+    return runOnOneThread(await simulate({ seed: 1 }), job);
+  },
+};
+
+async function startSystem(options: SystemOptions): Promise<Runner> {
+  const { createSystem } = await import("../../../src/actor.ts");
+  const { runOnOneThread } = await import("./one_thread.ts");
+  return runOnOneThread(await createSystem(options), job);
 }
 
-/** The part of nact that is used here. */
-interface Nact {
-  start(): Ref;
-  spawn(parent: Ref, handle: (state: void, message: NactMessage) => void, name: string): Ref;
-  dispatch(to: Ref, message: NactMessage): void;
-  stop(ref: Ref): void;
-}
-
-async function loadTroupe(): Promise<Runtime> {
-  const { actor, createSystem } = await import("../../../src/actor.ts");
-  const system = await createSystem();
-  return {
-    define<A>(init: Init<A>) {
-      const definition = actor(init as Init<unknown>);
-      return (ctx, argument, then) =>
-        void (ctx as ActorContext).spawn(definition, argument).then(then);
-    },
-    start: (init) => system.spawn(actor(init)),
-    self: (ctx) => (ctx as ActorContext).self,
-    stop: (ctx) => (ctx as ActorContext).stop(),
-    tell: (ref, method, argument) => (ref as ActorRef<Protocol>).tell[method]!(argument),
-  };
-}
-
-function loadNact(): Runtime {
-  const nact: Nact = createRequire(import.meta.url)("nact");
-  const system = nact.start();
-  const self = (ctx: object): Ref => (ctx as { self: Ref }).self;
-  let spawned = 0;
-  function spawn<A>(parent: Ref, init: Init<A>, argument: A): Ref {
-    const handle = (_state: void, message: NactMessage): void =>
-      void methods[message.method]!(message.argument);
-    const ctx = { self: nact.spawn(parent, handle, `actor-${++spawned}`) };
-    const methods = init(ctx, argument);
-    return ctx.self;
-  }
-  return {
-    define: (init) => (ctx, argument, then) => then(spawn(self(ctx), init, argument)),
-    start: (init) => Promise.resolve(spawn(system, init, undefined)),
-    self,
-    stop: (ctx) => nact.stop(self(ctx)),
-    tell: (ref, method, argument) => nact.dispatch(ref, { method, argument }),
-  };
-}
-
-const [runtimeName, workloadName] = process.argv.slice(2);
-const runtime = runtimeName === "nact" ? loadNact() : await loadTroupe();
-const { size, create } = WORKLOADS[workloadName!]!;
+const [contestant, name, size] = process.argv.slice(2) as [Contestant, string, Size?];
+const job: Job = { name, size: WORKLOADS[name]!.sizes[size ?? "full"] };
+const run = await CONTESTANTS[contestant]();
 const times: number[] = [];
-for (let run = 0; run < RUNS; run++) {
+while (times.length < RUNS) {
   const before = process.cpuUsage();
-  const { promise, resolve } = Promise.withResolvers<number>();
-  runtime.tell(await runtime.start(create(runtime, size, resolve)), "go");
-  assert.equal(await promise, size);
+  assert.equal(await run(), job.size);
   const { user, system } = process.cpuUsage(before);
   times.push((user + system) / 1_000);
 }

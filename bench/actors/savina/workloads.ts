@@ -10,10 +10,10 @@ export type Methods = Record<string, (argument: any) => unknown>;
 /** Starts an actor. `ctx` is the runtime's own context. */
 export type Init<A = void> = (ctx: object, argument: A) => Methods;
 
-export interface Runtime {
+/** What actors do, as each runtime implements it. */
+export interface Operations {
   /** Returns a function that spawns a child of `ctx`, and passes its ref to `then`. */
   define<A>(init: Init<A>): (ctx: object, argument: A, then: (ref: Ref) => void) => void;
-  start(init: Init): Promise<Ref>;
   self(ctx: object): Ref;
   stop(ctx: object): void;
   tell(ref: Ref, method: string, argument?: unknown): void;
@@ -21,10 +21,25 @@ export interface Runtime {
 
 interface Workload {
   readonly title: string;
-  readonly size: number;
-  /** Returns the first actor, which gets the message `go`. It must pass `size` to `done`. */
-  create(runtime: Runtime, size: number, done: (result: number) => void): Init;
+  /** The small size is for configurations in which a message costs many times as much. */
+  readonly sizes: { readonly full: number; readonly small: number };
+  /**
+   * Returns the first actor, which gets the message `go`. The amounts that the actors pass to `done`
+   * must add up to `size`. Actors share no other state, because they may run on different threads.
+   */
+  create(runtime: Operations, size: number, done: (amount: number) => void): Init;
 }
+
+export type Size = keyof Workload["sizes"];
+
+/** A workload's name in `WORKLOADS`, and the size at which it runs. */
+export interface Job {
+  readonly name: string;
+  readonly size: number;
+}
+
+/** Runs a workload once, and resolves with the sum of the amounts that its actors have done. */
+export type Runner = () => Promise<number>;
 
 interface Visitor {
   readonly color: number;
@@ -36,7 +51,7 @@ const [RING_MEMBERS, WORKERS, CHAMENEOS, BIG_MEMBERS] = [100, 50, 100, 120];
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   pingPong: {
     title: "Ping-pong",
-    size: 60_000,
+    sizes: { full: 60_000, small: 6_000 },
     create({ define, self, tell }, size, done) {
       const spawnPartner = define<void>(() => ({ ping: (sender: Ref) => tell(sender, "pong") }));
       return (ctx) => {
@@ -57,7 +72,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 
   ring: {
     title: "Thread ring",
-    size: 120_000,
+    sizes: { full: 120_000, small: 12_000 },
     create({ define, tell }, size, done) {
       const spawnMember = define<number>(() => {
         let next: Ref;
@@ -75,7 +90,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 
   counting: {
     title: "Counting",
-    size: 120_000,
+    sizes: { full: 120_000, small: 12_000 },
     create({ define, tell }, size, done) {
       const spawnCounter = define<number>(() => {
         let count = 0;
@@ -90,12 +105,11 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 
   forkJoin: {
     title: "Fork-join, throughput",
-    size: 120_000,
+    sizes: { full: 120_000, small: 12_000 },
     create({ define, tell }, size, done) {
-      const finish = sumOf(WORKERS, done);
       const spawnWorker = define<number>(() => {
         let count = 0;
-        return { work: () => void (++count === size / WORKERS && finish(count)) };
+        return { work: () => void (++count === size / WORKERS && done(count)) };
       });
       return spawnAll(spawnWorker, WORKERS, (refs) => {
         for (let i = 0; i < size; i++) tell(refs[i % WORKERS]!, "work", i);
@@ -105,12 +119,11 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 
   creation: {
     title: "Fork-join, creation",
-    size: 10_000,
+    sizes: { full: 10_000, small: 1_000 },
     create({ define, stop, tell }, size, done) {
-      const finish = sumOf(size, done);
       const spawnWorker = define<void>((ctx) => ({
         work() {
-          finish(1);
+          done(1);
           stop(ctx);
         },
       }));
@@ -124,9 +137,9 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 
   fibonacci: {
     title: "Fibonacci",
-    // The 19th Fibonacci number.
-    size: 4_181,
-    create({ define, self, stop, tell }, _size, done) {
+    // Both are Fibonacci numbers.
+    sizes: { full: 4_181, small: 377 },
+    create({ define, self, stop, tell }, size, done) {
       const request = (ctx: object, n: number): void =>
         spawnNode(ctx, self(ctx), (ref) => tell(ref, "compute", n));
       const spawnNode = define<Ref>((ctx, parent) => {
@@ -143,13 +156,13 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
           add: sumOf(2, reply),
         };
       });
-      return (ctx) => ({ go: () => request(ctx, 19), add: done });
+      return (ctx) => ({ go: () => request(ctx, findFibonacciIndex(size)), add: done });
     },
   },
 
   chameneos: {
     title: "Chameneos",
-    size: 20_000,
+    sizes: { full: 20_000, small: 2_000 },
     create({ define, self, tell }, size, done) {
       const spawnCreature = define<Visitor>((ctx, { color, ref: mall }) => {
         let meetings = 0;
@@ -194,9 +207,8 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 
   big: {
     title: "Big",
-    size: 72_000,
+    sizes: { full: 72_000, small: 7_200 },
     create({ define, tell }, size, done) {
-      const finish = sumOf(BIG_MEMBERS, done);
       const spawnMember = define<number>((_ctx, id) => {
         let members: Ref[];
         let [count, random] = [0, id + 1];
@@ -208,7 +220,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
           introduce: (refs: Ref[]) => void (members = refs),
           begin: ping,
           ping: (sender: number) => tell(members[sender]!, "pong"),
-          pong: () => ++count === size / BIG_MEMBERS ? finish(count) : ping(),
+          pong: () => ++count === size / BIG_MEMBERS ? done(count) : ping(),
         };
       });
       return spawnAll(spawnMember, BIG_MEMBERS, (refs) => {
@@ -239,11 +251,25 @@ function spawnAll(
   });
 }
 
+/** Returns the `n` whose Fibonacci number is `value`, by the inverse of Binet's formula. */
+function findFibonacciIndex(value: number): number {
+  return Math.round(Math.log(value * Math.sqrt(5)) / Math.log((1 + Math.sqrt(5)) / 2));
+}
+
 /** Returns a function that adds up `count` values, and passes the sum to `done`. */
 function sumOf(count: number, done: (sum: number) => void): (value: number) => void {
   let sum = 0;
   return (value) => {
     sum += value;
     if (--count === 0) done(sum);
+  };
+}
+
+/** Returns a function that adds up amounts, and calls `done` when their sum reaches `size`. */
+export function whenReached(size: number, done: (sum: number) => void): (amount: number) => void {
+  let sum = 0;
+  return (amount) => {
+    sum += amount;
+    if (sum >= size) done(sum);
   };
 }

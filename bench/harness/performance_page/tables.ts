@@ -18,7 +18,7 @@ export interface Table {
 /** The tables, in the order in which they are measured. */
 export const TABLES: readonly Table[] = [
   { section: "actors", references: ["nact", "XState", "Erlang"] },
-  { section: "savina", references: ["nact"] },
+  { section: "savina", options: { "--part": "nact" } },
   { section: "keyed" },
   { section: "durable-keys" },
   { section: "replicas", options: { "--part": "transactions" }, rows: ["writes"] },
