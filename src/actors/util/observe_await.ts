@@ -1,7 +1,13 @@
-// Detects whether a native promise is awaited, without wrapping it or delaying its handlers.
+// Detects whether a promise, or a promise derived from it, is awaited. `await`, `Promise.all()` and
+// `return` adopt a thenable in a later microtask. A handler that is attached at once does not count.
 
-/** The callback of each observed promise, and whether a microtask has run since its creation. */
-const OBSERVATIONS = new WeakMap<object, { readonly onAwaited: () => void; isLate: boolean }>();
+interface Observation {
+  readonly onAwaited: () => void;
+  /** Whether a microtask has run since the observation began. */
+  isLate: boolean;
+}
+
+const OBSERVATIONS = new WeakMap<object, Observation>();
 
 /** True while `then` or `finally` runs, because they read `constructor` too. */
 let isAddingHandler = false;
@@ -22,14 +28,32 @@ const OBSERVED_PROMISE = Object.setPrototypeOf({
 }, Promise.prototype);
 
 /**
- * Calls `onAwaited` when code awaits `promise` or a promise derived from it. Code that only attaches
- * a handler at once does not count. `return` in an async function attaches one in a later microtask.
+ * Wraps `work` in a thenable that calls `onAwaited` when code awaits it. Because the result is not
+ * a native promise, this also detects an `await` that a compiler has turned into callbacks.
  */
+export function whenAwaited<T>(work: Promise<T>, onAwaited: () => void): Promise<T> {
+  const observation = beginObservation(onAwaited);
+  return {
+    then(fulfilled, rejected) {
+      if (observation.isLate) onAwaited();
+      return whenAwaited(work.then(fulfilled, rejected), onAwaited);
+    },
+    catch: (rejected) => whenAwaited(work.catch(rejected), onAwaited),
+    finally: (settled) => whenAwaited(work.finally(settled), onAwaited),
+    [Symbol.toStringTag]: "Promise",
+  };
+}
+
+/** Like {@linkcode whenAwaited} for a promise that must stay native and must not settle later. */
 export function observeAwait(promise: Promise<unknown>, onAwaited: () => void): void {
+  OBSERVATIONS.set(promise, beginObservation(onAwaited));
+  Object.setPrototypeOf(promise, OBSERVED_PROMISE);
+}
+
+function beginObservation(onAwaited: () => void): Observation {
   const observation = { onAwaited, isLate: false };
   void Promise.resolve().then(() => (observation.isLate = true));
-  OBSERVATIONS.set(promise, observation);
-  Object.setPrototypeOf(promise, OBSERVED_PROMISE);
+  return observation;
 }
 
 function addHandler(promise: Promise<unknown>, add: () => Promise<unknown>): Promise<unknown> {
