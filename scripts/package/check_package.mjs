@@ -255,7 +255,7 @@ function checkInstallations(tarball) {
   const known = [
     ...knownImports.map((file) => `unanalyzable-dynamic-import src/${file}.ts`),
     ...knownResolutions.map((file) => `unanalyzable-import-meta-resolve src/${file}.ts`),
-  ];
+  ].sort();
   if (`${warned}` !== `${known}` || output.split("warning[").length - 1 !== known.length) {
     throw new Error(`publish to JSR, dry: other warnings than ${known.join(", ")}:\n${output}`);
   }
