@@ -3,7 +3,7 @@
 
 import type { Disk, DiskFile } from "../disk.ts";
 import type { Registry } from "../naming.ts";
-import { NO_PROPERTIES } from "../refs/make_ref.ts";
+import { NO_PROPERTIES } from "../refs/method_proxy.ts";
 
 type Method = (...args: unknown[]) => Promise<unknown>;
 

@@ -208,6 +208,10 @@ export class WaitingCalls {
     return batches && Promise.all([...batches].map(({ ended }) => ended.promise));
   }
 
+  hasTellsOf(by: ActorId): boolean {
+    return this.#tellsBySender.has(by);
+  }
+
   /** Turns the tells that {@linkcode whenSent} covers into dead letters. */
   dropTells(by: ActorId | undefined): void {
     for (const batch of this.#tellsBySender.get(by) ?? []) this.#drop(batch, "stopped", true);

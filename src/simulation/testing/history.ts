@@ -11,7 +11,7 @@ import {
   type Random,
   Refusal,
 } from "../../actors/mod.ts";
-import { isRemoteMethod } from "../../actors/refs/make_ref.ts";
+import { isRemoteMethod } from "../../actors/refs/method_proxy.ts";
 import { checkKeys, checkNumber, COUNT } from "../../actors/validate.ts";
 import type { TestWorld } from "../mod.ts";
 import { cloneAsMessage } from "./model.ts";

@@ -10,11 +10,11 @@ const WINDOW = 4_096;
 const timer = (): void => {};
 
 function tell(method: string, cost = 1): Request {
-  return new Request({ kind: "tell", method, cost } as never, NEAR, Infinity);
+  return Request.unpack({ kind: "tell", method, cost } as never, NEAR, Infinity);
 }
 
 function ask(id: number, node = NEAR, deadline = Infinity): Request {
-  return new Request({ kind: "ask", method: `ask ${id}`, id, cost: 1 } as never, node, deadline);
+  return Request.unpack({ kind: "ask", method: `ask ${id}`, id, cost: 1 } as never, node, deadline);
 }
 
 /** `grants` collects the nodes that receive credits. */
