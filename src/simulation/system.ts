@@ -212,16 +212,18 @@ export class SimulatedWorld {
     const onTrace = traceListener && ((line: string): void => outside(() => traceListener(line)));
     const world: World = timeOwner !== undefined ? timeOwner.#world : new World({
       describeWaits: () => describeWaits(resources.loops),
-      onClose() {
-        targetNames.check();
-        for (const loop of resources.loops) loop.callExitListeners();
-      },
       runsUserActors,
       ...(onTrace && {
         onEvent: (at, event) => onTrace(traceLine(at, event.describe())),
         onNote: (at, text) => onTrace(traceLine(at, text)),
       }),
     }, graceMs);
+    if (timeOwner === undefined) {
+      world.onClose(() => {
+        targetNames.check();
+        for (const loop of resources.loops) loop.callExitListeners();
+      });
+    }
     this.#world = world;
     this.#onTrace = onTrace;
     this.#seed = String(seed ?? randomSeed());

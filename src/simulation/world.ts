@@ -36,6 +36,7 @@ export class World extends Timeline {
   readonly #pendingResults = new PendingResults();
   readonly #realWork = new RealWork();
   readonly #invariants = new Invariants();
+  readonly #closeListeners: (() => void)[] = [];
   #isLoopRunning = false;
   #waitCount = 0;
   #turns = 0;
@@ -260,13 +261,18 @@ export class World extends Timeline {
     return this.#timedWaits.size > 0 || this.#pendingResults.size > 0;
   }
 
+  /** Calls `listener` once, just before the simulation closes. */
+  onClose(listener: () => void): void {
+    this.#closeListeners.push(listener);
+  }
+
   /**
    * Stops the simulation's event loop. Pending `advance`, `until` and `settle` calls reject. A
    * pending {@linkcode wait} call is not rejected, and settles only if the promise that was passed
    * to it settles.
    */
   close(): void {
-    if (!this.#closed) this.options.onClose?.();
+    for (const listener of this.#closeListeners.splice(0)) listener();
     this.#closed = true;
     this.#timedWaits.fail(shutDownError);
     this.#pendingResults.clear();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { MemoryStore } from "../../src/keys/storage/memory_rows.ts";
+import { MemoryStore } from "../../src/keys/storage/sqlite/memory_rows.ts";
 import { storedKeys } from "../../src/mod.ts";
 import { storageWith } from "../keys/keeper/fake_storage.ts";
 import { openInboxes } from "../keys/keeper/inbox.ts";

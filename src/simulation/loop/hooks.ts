@@ -26,8 +26,6 @@ export interface WorldOptions {
   /** Called with a line for the trace about the current event. `at` is the virtual time. */
   onNote?(at: number, text: string): void;
   describeWaits(): readonly string[];
-  /** Called once, when the simulation closes. */
-  onClose?(): void;
   /** User code may use `process.nextTick` or leave rejections unhandled. */
   readonly runsUserActors?: boolean;
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, keyedStatus, sqliteStorage } from "../../../src/mod.ts";
-import { MemoryRows, MemoryStore } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryRows, MemoryStore } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
 import { office as start } from "./office.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";

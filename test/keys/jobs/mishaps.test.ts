@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, keyedStatus, refuse, sqliteStorage } from "../../../src/mod.ts";
-import { MemoryStore } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryStore } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import { costly } from "../../support/costly.ts";
 import { delayAll, storageWith } from "../keeper/fake_storage.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";

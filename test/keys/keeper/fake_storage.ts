@@ -2,11 +2,14 @@
 
 import type { ActorContext, KeyedStorage } from "../../../src/actor.ts";
 import { startDurableRouter } from "../../../src/keys/keeper/durable_router.ts";
-import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryRows } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import type { StateTable } from "../../../src/keys/storage/table.ts";
 
 export function delayAll(rows: MemoryRows) {
-  const methods = Object.getOwnPropertyNames(MemoryRows.prototype)
+  const methods = [MemoryRows.prototype, Object.getPrototypeOf(MemoryRows.prototype)]
+    .flatMap((prototype) => Object.getOwnPropertyNames(prototype))
+    // Like the simulated table, the fake does not look for the messages of other children.
+    .filter((name) => name !== "listOverdueNames")
     .map((name) => [name, (...args) => Promise.resolve().then(() => rows[name](...args))]);
   return Object.fromEntries(methods);
 }

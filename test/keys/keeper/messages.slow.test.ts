@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { actor, child, keyed, sqliteStorage, storedKeys, supervisor } from "../../../src/mod.ts";
-import { MemoryRows, MemoryStore } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryRows, MemoryStore } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import { simulate } from "../../../src/testing.ts";
 import { storageWith } from "./fake_storage.ts";
 import { openInboxes, STORAGES } from "./inbox.ts";
@@ -301,14 +301,14 @@ test("queued messages share commits on a slow database", async () => {
 });
 
 test("a failed save is not an attempt", async () => {
-  const rows = new MemoryRows();
+  const rows = new MemoryStore().rows("inbox");
   let outages = 3;
   const save = (key, commit) =>
     commit.handled?.length && outages-- > 0
       ? Promise.reject(new Error("down"))
       : Promise.resolve(rows.save(key, commit));
   const body = JSON.stringify({ method: "add", args: [1] });
-  rows.indexMessage({ id: 1, attempts: 0, error: null, key: "a", body, status: "queued", due: 0 });
+  rows.send({ name: "inbox", key: "a", body, status: "queued", due: 0 });
   await using app = await openInboxes(storageWith(() => ({ save }), rows), { maxAttempts: 1 });
   assert.deepEqual(await app.readAfter(8_000, "a"), [1]);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryRows, MemoryStore } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryRows, MemoryStore } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import { TermData } from "../../../src/keys/replicas/database/term_data.ts";
 import { HeldShard } from "../../../src/keys/replicas/held_shard.ts";
 import { keyedStatus, storedKeys } from "../../../src/mod.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryRows } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import { actor, createPool, keyed, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
 import { module } from "../../actors/pool/support.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryRows } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import { notOwnerError } from "../../../src/keys/replicas/term.ts";
 import { actor, keyed, sqliteStorage, storedKeys, supervisor } from "../../../src/mod.ts";
 import { constant, simulate } from "../../../src/testing.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryRows } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import { keyedRandom } from "../../../src/actors/mod.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
 import { openInboxes, STORAGES } from "../keeper/inbox.ts";

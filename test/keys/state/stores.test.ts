@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
-import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
+import { MemoryRows } from "../../../src/keys/storage/sqlite/memory_rows.ts";
 import { everyCrash, simulate } from "../../../src/testing.ts";
 import { costly } from "../../support/costly.ts";
 import { storageWith } from "../keeper/fake_storage.ts";

@@ -1,6 +1,6 @@
 // The data of keys in memory, for simulated replicas.
 
-import { type MemoryRows, MemoryStore } from "../../storage/memory_rows.ts";
+import type { MemoryRows, MemoryStore } from "../../storage/sqlite/memory_rows.ts";
 import { refuse } from "../../../actors/mod.ts";
 import { type Assignment, shardOf } from "../table.ts";
 import type { KeyData } from "./key_data.ts";
@@ -17,17 +17,30 @@ export interface Ownership {
 }
 
 export class MemoryData {
-  readonly #store = new MemoryStore();
+  readonly #store: MemoryStore;
   readonly #shards: number;
+  /** The key of each record of interrupted work, by child and record. SQLite does not store it. */
+  readonly #suspects = new Map<string, string>();
 
-  constructor(shards: number) {
+  constructor(shards: number, store: MemoryStore) {
+    this.#store = store;
     this.#shards = shards;
   }
 
   serve(ownership: Ownership): Served<KeyData> {
     const rows = (name: string): MemoryRows => this.#store.rows(name);
-    const among = (shards: readonly number[]) => (key: string) =>
-      shards.includes(shardOf(key, this.#shards));
+    /** Reads ever longer lists, until one has `limit` items of the given shards. */
+    const among = <T extends { key: string }>(
+      shards: readonly number[],
+      limit: number,
+      list: (limit: number) => T[],
+    ): T[] => {
+      for (let size = limit;; size *= 4) {
+        const all = list(size);
+        const own = all.filter(({ key }) => shards.includes(shardOf(key, this.#shards)));
+        if (own.length >= limit || all.length < size) return own.slice(0, limit);
+      }
+    };
     return {
       load: (reads) => reads.map(({ name, key }) => rows(name).load(key)),
       readEntries: (reads) => reads.map((read) => rows(read.name).readEntries(read.key, read)),
@@ -49,7 +62,10 @@ export class MemoryData {
         if (!writes.every(({ name, key, commit }) => rows(name).accepts(key, commit))) {
           refuse("a handled message is no longer stored");
         }
-        for (const { name, key, commit } of writes) rows(name).save(key, commit);
+        for (const { name, key, commit } of writes) {
+          rows(name).save(key, commit);
+          for (const [row] of commit.suspicions ?? []) this.#suspects.set(`${name}/${row}`, key);
+        }
         member.batch = batch;
         return true;
       },
@@ -59,11 +75,16 @@ export class MemoryData {
         return member && (member.batch ?? 0);
       },
       hasName: (name) => ownership.shards(name) !== undefined,
-      listAlarms: (name, shards, ...page) => rows(name).listAlarms(...page, among(shards)),
-      listQueues: (name, shards, ...page) => rows(name).listQueues(...page, among(shards)),
+      listAlarms: (name, shards, from, limit) =>
+        among(shards, limit, (size) => rows(name).listAlarms(from, size)),
+      listQueues: (name, shards, after, limit) =>
+        among(shards, limit, (size) => rows(name).listQueues(after, size)),
       listDelayed: (name, shards, from, limit, thinned) =>
-        rows(name).listDelayed(from, limit, thinned, among(shards)),
-      listSuspicions: (name, shards) => rows(name).listSuspicions(among(shards)),
+        among(shards, limit, (size) => rows(name).listDelayed(from, size, thinned)),
+      listSuspicions: (name, shards) =>
+        rows(name).listSuspicions().filter(({ key: row }) =>
+          shards.includes(shardOf(this.#suspects.get(`${name}/${row}`)!, this.#shards))
+        ),
       removeOutcomes: (name, ...args) => rows(name).removeOutcomes(...args),
       listFailed: (name, limit) => rows(name).listFailed(limit),
       listKeys: (name, ...args) => rows(name).listKeys(...args),

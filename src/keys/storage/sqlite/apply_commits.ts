@@ -68,7 +68,12 @@ export interface KeyCommit {
  *
  * @throws LargeClearError if they clear too many entries together
  */
-export function applyCommits(handle: Handle, name: string, commits: readonly KeyCommit[]): void {
+export function applyCommits(
+  handle: Pick<Handle, "prepare">,
+  name: string,
+  commits: readonly KeyCommit[],
+  maxClearedWeight: number = MAX_CLEARED_WEIGHT,
+): void {
   const plan = planSteps(name, commits);
   let clearedWeight = 0;
   for (const step of Object.keys(STEPS) as Step[]) {
@@ -80,7 +85,7 @@ export function applyCommits(handle: Handle, name: string, commits: readonly Key
       if (WEIGHTS[step] !== undefined) {
         const found = handle.prepare(WEIGHTS[step].replace("$", marks)).get(...values);
         clearedWeight += (found as { weight: number }).weight;
-        if (clearedWeight > MAX_CLEARED_WEIGHT) throw new LargeClearError();
+        if (clearedWeight > maxClearedWeight) throw new LargeClearError();
       }
       handle.prepare(STEPS[step].replace("$", marks)).run(...values);
       if (step === "handle" && countChanges(handle) < part.length) {
@@ -90,7 +95,7 @@ export function applyCommits(handle: Handle, name: string, commits: readonly Key
   }
 }
 
-export function countChanges(handle: Handle): number {
+export function countChanges(handle: Pick<Handle, "prepare">): number {
   return Number((handle.prepare("SELECT changes() AS n").get() as { n: number | bigint }).n);
 }
 
