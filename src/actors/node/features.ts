@@ -4,7 +4,7 @@
 import type { ActorCell } from "../cell/actor_cell.ts";
 import type { CellNode } from "../cell/cell_node.ts";
 import type { Durability } from "../cell/durability.ts";
-import type { LoadShedding } from "../cell/load_shedding.ts";
+import type { LoadShedding } from "../cell/cell_node.ts";
 import type { StateHome } from "../key_protocol/storage.ts";
 import type { NodeBase } from "./node_base.ts";
 

@@ -170,7 +170,7 @@ export class LocalStart<T> {
     }
     const isIgnored = error instanceof StartIgnoredError;
     if (cell.state !== "dead") {
-      cell.declined = this.#order.signal?.aborted === true || isRefusedStart(error);
+      cell.exit.declined = this.#order.signal?.aborted === true || isRefusedStart(error);
     }
     cell.kill(isIgnored ? NORMAL : errorReason(error));
     await cell.ended;

@@ -56,6 +56,6 @@ export class StopTimeout {
 }
 
 /** Returns for how long the cleanup of `cell` has run, or Infinity if none is running or due. */
-function measureCleanupMs({ isAboutToStop, stoppingSince }: ActorCell, now: number): number {
-  return isAboutToStop ? 0 : now - (stoppingSince ?? -Infinity);
+function measureCleanupMs({ isAboutToStop, exit }: ActorCell, now: number): number {
+  return isAboutToStop ? 0 : now - (exit.stoppingSince ?? -Infinity);
 }
