@@ -9,7 +9,7 @@ import { pluralize } from "../actors/util/text.ts";
 import { formatBytes, formatDuration } from "../actors/util/units.ts";
 import type { Agreement, Cluster, Downloaded, FoundFile } from "../p2p/cluster/api.ts";
 import type { ElectionLog } from "./event_analysis.ts";
-import { codeOf, Interrupted } from "./errors.ts";
+import { Interrupted } from "./errors.ts";
 import type { LiveRegion } from "./terminal/live_region.ts";
 import { writeRandomFile } from "./sample_files.ts";
 import {
@@ -21,7 +21,7 @@ import {
 } from "./text/files.ts";
 import { formatTable } from "./text/columns.ts";
 import { pause, unlessAborted, Watchdog } from "./waiting.ts";
-import { isError } from "../actors/util/is_error.ts";
+import { codeOf, isError } from "../actors/util/is_error.ts";
 
 interface DemoContext {
   readonly cluster: Cluster;

@@ -3,8 +3,7 @@
 
 import { TroupeError } from "../actors/mod.ts";
 import { EXIT } from "./exit_codes.ts";
-import { codeOf } from "../actors/control/errors.ts";
-import { isError } from "../actors/util/is_error.ts";
+import { codeOf, isError } from "../actors/util/is_error.ts";
 
 export * from "../actors/control/errors.ts";
 

@@ -6,7 +6,8 @@ import { isAbsolute, join, relative, resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { printable } from "../actors/util/text.ts";
-import { codeOf, UsageError } from "./errors.ts";
+import { UsageError } from "./errors.ts";
+import { codeOf } from "../actors/util/is_error.ts";
 
 /**
  * Resolves a path that the user typed against `cwd`, and expands a leading `~`. Shells leave the `~`

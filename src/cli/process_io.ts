@@ -7,9 +7,10 @@ import process from "node:process";
 import { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { detectInvocation } from "./invocation.ts";
-import { codeOf, errorText, exitCodeOf, UsageError } from "./errors.ts";
+import { errorText, exitCodeOf, UsageError } from "./errors.ts";
 import type { ExecResult, Io, LaunchResult, Output, StopReason } from "./io.ts";
 import { VERSION } from "../actors/util/version.ts";
+import { codeOf } from "../actors/util/is_error.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 

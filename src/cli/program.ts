@@ -21,6 +21,7 @@ import { errorLine } from "./text/json.ts";
 import { UnknownOptionError } from "./parser/unknown_option.ts";
 import { createUnknownWordError } from "./parser/unknown_word.ts";
 import { VERSION } from "../actors/util/version.ts";
+import { capitalize } from "../actors/util/text.ts";
 
 const ABOUT = "Supervised actors, deterministic simulation and peer-to-peer file sharing.";
 const EXAMPLES: CliCommand["examples"] = [
@@ -92,7 +93,7 @@ export function makeProgram(
   for (const listed of COMMANDS) {
     const command = program.command(listed.name)
       .summary(listed.summary)
-      .description(`${capitalised(listed.summary)}.`)
+      .description(`${capitalize(listed.summary)}.`)
       .helpGroup(listed.group);
     const definition = loaded.get(listed.name);
     if (definition === undefined) command.usage(listed.operands ?? "");
@@ -301,8 +302,4 @@ function formatExitCodes(): string {
   return `Exit codes:${
     cells.map((cell, at) => `${at % 3 === 0 ? "\n  " : "     "}${cell}`).join("")
   }`;
-}
-
-function capitalised(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

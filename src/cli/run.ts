@@ -4,14 +4,14 @@ import { CommanderError } from "commander";
 import process from "node:process";
 import { loadCommands } from "./commands/command_table.ts";
 import { applyInvocationToText } from "./invocation.ts";
-import { codeOf, errorText, exitCodeOf, hintOf, Interrupted, unwrapSuppressed } from "./errors.ts";
+import { errorText, exitCodeOf, hintOf, Interrupted, unwrapSuppressed } from "./errors.ts";
 import { EXIT, STOP_CODES } from "./exit_codes.ts";
 import type { Io, StopReason } from "./io.ts";
 import type { ScenarioError } from "../lab/core/schedule/problem.ts";
 import { addOptionHint, UnknownOptionError } from "./parser/unknown_option.ts";
 import { makeProgram, wantsJson } from "./program.ts";
 import { errorLine } from "./text/json.ts";
-import { isError } from "../actors/util/is_error.ts";
+import { codeOf, isError } from "../actors/util/is_error.ts";
 
 /**
  * A closed terminal (`SIGHUP`) or pipe (`EPIPE`) can be reported several times. A second stop

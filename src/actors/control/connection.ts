@@ -2,7 +2,9 @@
 
 import type { Socket } from "node:net";
 import { StringDecoder } from "node:string_decoder";
-import { codeOf, ConnectionLostError, errorText, hintOf, RemoteError } from "./errors.ts";
+import { ConnectionLostError, errorText, hintOf, RemoteError } from "./errors.ts";
+import { isRecord } from "../util/records.ts";
+import { codeOf } from "../util/is_error.ts";
 
 interface Request {
   readonly jsonrpc: "2.0";
@@ -69,10 +71,6 @@ export function readMessage(line: string): Request | Notification | Response | M
   }
   if (isWireError(value["error"])) return { jsonrpc: "2.0", id: known, error: value["error"] };
   return { malformed: "Expected a method, a result or an error", id: known, code: RPC.invalid };
-}
-
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function isWireError(value: unknown): value is WireError {

@@ -66,12 +66,6 @@ function isDeniedWrite({ syscall, code, path }: Partial<NodeJS.ErrnoException>):
   return !existsSync(path);
 }
 
-/** Returns the string `code` of a troupe error or system error, such as `ENOENT`, if it has one. */
-export function codeOf(error: unknown): string | undefined {
-  if (typeof error !== "object" || error === null || !("code" in error)) return undefined;
-  return typeof error.code === "string" ? error.code : undefined;
-}
-
 /**
  * An error that a cluster in another process returned. `code` is the code of the original error.
  */

@@ -2,7 +2,7 @@
 
 import type { NodeId, SystemEvent } from "../mod.ts";
 import { timeOf } from "../observer/time_of_day.ts";
-import { isRecord } from "./connection.ts";
+import { isRecord } from "../util/records.ts";
 
 /** An event as JSON. `node` is the ID of the thread that emitted it. */
 export interface WireEvent {

@@ -5,9 +5,10 @@ import { createServer, type Server } from "node:net";
 import { basename } from "node:path";
 import process from "node:process";
 import { clearInterval, setInterval } from "node:timers";
-import { codeOf, UsageError } from "./errors.ts";
+import { UsageError } from "./errors.ts";
 import { Connection, type RpcService } from "./connection.ts";
 import { probeSocket, toSocketAddress } from "./sockets.ts";
+import { codeOf } from "../util/is_error.ts";
 
 /** A running process already listens at the socket. */
 export class SocketInUseError extends UsageError {}

@@ -7,7 +7,8 @@ import { join } from "node:path";
 import process from "node:process";
 import { printable } from "../util/text.ts";
 import { makeFolder } from "../runtime/threads/disk/make_folder.ts";
-import { codeOf, ConsoleError, NoAnswerError, UsageError } from "./errors.ts";
+import { ConsoleError, NoAnswerError, UsageError } from "./errors.ts";
+import { codeOf } from "../util/is_error.ts";
 
 /**
  * The longest portable socket path. macOS allows 104 bytes including the terminating zero and Linux

@@ -15,6 +15,10 @@ export function pluralize(number: number, one: string, many = `${one}s`): string
   return `${number} ${number === 1 ? one : many}`;
 }
 
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 /** Formats a number of CPU cores, such as `2 cores` or `0.33 cores`. */
 export function formatCores(cores: number): string {
   return pluralize(Number(cores.toFixed(2)), "core");

@@ -5,9 +5,10 @@ import { pluralize, printable } from "../../actors/util/text.ts";
 import { formatBytes } from "../../actors/util/units.ts";
 import type { Downloaded, DownloadOptions, FolderDownloaded } from "../../p2p/cluster/api.ts";
 import { TRASH_FOLDER } from "../../p2p/sharing/download/trash.ts";
-import { codeOf, ConsoleError } from "../errors.ts";
+import { ConsoleError } from "../errors.ts";
 import { DownloadProgress, formatTransferSpeed } from "../text/files.ts";
 import type { ConsoleSession } from "./session.ts";
+import { codeOf } from "../../actors/util/is_error.ts";
 
 export interface FileRequest {
   /** The name to show in messages. */

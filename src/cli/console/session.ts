@@ -4,12 +4,12 @@ import type { FoundFile, PeerHandle, PeerView } from "../../p2p/cluster/api.ts";
 import type { FaultCommands } from "../faults/fault_commands.ts";
 import { resolvePeerArgument } from "../faults/arguments.ts";
 import type { CliCluster } from "../control/cli_cluster.ts";
-import { codeOf, ConsoleError, errorText } from "../errors.ts";
+import { ConsoleError, errorText } from "../errors.ts";
 import type { Style } from "../io.ts";
 import type { LiveRegion } from "../terminal/live_region.ts";
 import type { NoticeLevel } from "./notices.ts";
 import type { TypedWord } from "./words.ts";
-import { isError } from "../../actors/util/is_error.ts";
+import { codeOf, isError } from "../../actors/util/is_error.ts";
 
 /** A numbered result of the last search: one version of a file at one of its holders. */
 export interface SearchChoice {

@@ -2,12 +2,13 @@
 
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { codeOf, errorText, NoClusterError, UsageError } from "../errors.ts";
+import { errorText, NoClusterError, UsageError } from "../errors.ts";
 import { nearest, printable } from "../../actors/util/text.ts";
 import { shakeHands } from "./handshake.ts";
 import { controlFolder, isStaleSocketError, socketPath } from "../../actors/control/sockets.ts";
 import { RemoteCluster } from "./remote_cluster.ts";
 import { isProgramInfo, RemoteSystem } from "./remote_system.ts";
+import { codeOf } from "../../actors/util/is_error.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 

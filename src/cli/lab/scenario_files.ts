@@ -7,9 +7,10 @@ import type { MatrixSettings } from "../../lab/run_folder/layout.ts";
 import type { ReadScenario } from "../../lab/scenario/mod.ts";
 import { parseYamlDocument, toData } from "../../lab/scenario/yaml_values.ts";
 import { combineOverrides } from "../../lab/sweep/overrides.ts";
-import { codeOf, UsageError } from "../errors.ts";
+import { UsageError } from "../errors.ts";
 import { nearest, printable } from "../../actors/util/text.ts";
 import { resolveUserPath } from "../paths.ts";
+import { codeOf } from "../../actors/util/is_error.ts";
 
 /** Applies only to a folder search. A file that is passed explicitly may have any name. */
 const SCENARIO_FILE_NAME = /(\.ya?ml|\.scenario\.(json|[cm]?[jt]s))$/;

@@ -10,7 +10,7 @@ import { compareNatural } from "../../actors/util/text.ts";
 import { openIfRotated } from "../../p2p/cluster/folders/log_rotation.ts";
 import { latestLogs, LOGS } from "../../p2p/cluster/folders/private_folder.ts";
 import { resolvePeerArgument } from "../faults/arguments.ts";
-import { codeOf, NoClusterError, UsageError } from "../errors.ts";
+import { NoClusterError, UsageError } from "../errors.ts";
 import type { RemoteCluster } from "../control/remote_cluster.ts";
 import {
   connectToCluster,
@@ -20,6 +20,7 @@ import {
 import type { Io } from "../io.ts";
 import { resolveExistingFolder } from "../paths.ts";
 import { type LogLine, readLogLine } from "./log_line.ts";
+import { codeOf } from "../../actors/util/is_error.ts";
 
 /** A folder of peer logs, which belongs to a running cluster or to a saved run. */
 interface LogSource extends AsyncDisposable {

@@ -3,7 +3,7 @@
 import { pluralize, printable } from "../../actors/util/text.ts";
 import { narrate } from "../../p2p/cluster/events/narrate.ts";
 import { exactTime } from "../../actors/observer/time_of_day.ts";
-import { isRecord } from "../../actors/control/connection.ts";
+import { isRecord } from "../../actors/util/records.ts";
 
 export interface LogLine {
   readonly peer: string;

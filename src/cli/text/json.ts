@@ -1,7 +1,7 @@
 // Formats the output of `--json`.
 
-import { codeOf, errorText, hintOf } from "../errors.ts";
-import { isError } from "../../actors/util/is_error.ts";
+import { errorText, hintOf } from "../errors.ts";
+import { codeOf, isError } from "../../actors/util/is_error.ts";
 
 /** The format version of all `--json` output, which docs/reference/control_socket.md documents. */
 const JSON_VERSION = 1;

@@ -12,7 +12,6 @@ import {
   generateClusterName,
 } from "../../actors/control/sockets.ts";
 import { ConsoleError, RemoteError } from "../errors.ts";
-import { isRecord } from "../../actors/control/connection.ts";
 import { checkClusterName } from "../control/server.ts";
 import { socketNames } from "../control/discovery.ts";
 import { freeSession } from "./windows.ts";
@@ -21,6 +20,7 @@ import { resolveMachineName } from "./network.ts";
 import type { UpOptions } from "./options.ts";
 import { backgroundArguments } from "./options.ts";
 import { WAITING_PREFIX } from "../../p2p/cluster/events/kinds/machines.ts";
+import { isRecord } from "../../actors/util/records.ts";
 
 /** The interval at which the log of a starting cluster is checked for a "waiting for" line. */
 const LOG_POLL_MS = 1_000;

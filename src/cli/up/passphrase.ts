@@ -5,11 +5,12 @@ import { randomInt } from "node:crypto";
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 import { readFile } from "node:fs/promises";
-import { codeOf, UsageError } from "../errors.ts";
+import { UsageError } from "../errors.ts";
 import { type Io, isTerminal, type Output } from "../io.ts";
 import { resolveUserPath } from "../paths.ts";
 import { setVariable, type Shell, SHELL_NAMES, userShells, withVariable } from "../shell.ts";
 import { NOT_UTF8 } from "../../actors/util/utf8.ts";
+import { codeOf } from "../../actors/util/is_error.ts";
 
 const PASSPHRASE_VARIABLE = "TROUPE_PASSPHRASE";
 

@@ -11,7 +11,7 @@ import type { Mode } from "../core/results/run_result.ts";
 import type { ClusterPlan, Span } from "../core/schedule/schedule.ts";
 import { sampleSpan } from "../core/randomness.ts";
 import { GeneratedFile } from "./generated_file.ts";
-import { checkMode } from "../core/run_options.ts";
+import { requireMode } from "../core/run_options.ts";
 
 export interface StageOptions {
   readonly plan: ClusterPlan;
@@ -92,7 +92,7 @@ export function spanBounds(span: Span): { readonly min: number; readonly max: nu
 
 /** Starts the cluster for a run. Imports only the implementation that `mode` needs. */
 export async function openStage(mode: Mode, options: StageOptions): Promise<Stage> {
-  checkMode(mode);
+  if (mode !== undefined) requireMode(mode);
   if (mode === "sim") {
     return await (await import("./simulated_stage.ts")).openSimulatedStage(options);
   }

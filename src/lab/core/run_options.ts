@@ -23,13 +23,9 @@ export interface RunOptions {
   readonly folder?: string;
 }
 
-/**
- * Validates a run mode. Untyped callers may omit the mode, which means `live`.
- *
- * @throws InvalidOptionError if `mode` is unknown
- */
-export function checkMode(mode: Mode | undefined): void {
-  if (mode === undefined || mode === "sim" || mode === "live") return;
+/** @throws InvalidOptionError unless `mode` is a mode */
+export function requireMode(mode: unknown): asserts mode is Mode {
+  if (mode === "sim" || mode === "live") return;
   throw new InvalidOptionError("mode", mode, '"sim" or "live"');
 }
 

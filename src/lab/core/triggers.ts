@@ -1,10 +1,10 @@
 // Schedules the triggers of faults and workload actions: at a fixed time, periodically, or on an
 // event.
 
-import { matchesFields } from "../../p2p/cluster/events/wait_for_event.ts";
 import type { Random, SystemEvent } from "../../actors/mod.ts";
 import type { Trigger } from "./schedule/schedule.ts";
 import { nextOnGrid, roundToGrid, sampleSpan } from "./randomness.ts";
+import { matchesFields } from "../../actors/util/records.ts";
 
 /** Times are in milliseconds since the start of the run. */
 interface TriggerContext {

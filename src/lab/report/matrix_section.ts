@@ -9,8 +9,9 @@ import { renderDistributionPanels, renderTrendPanels } from "./matrix_charts.ts"
 import { listMetrics, listReportColumns } from "./matrix_columns.ts";
 import type { Palette } from "./palette.ts";
 import { nameSettings } from "./setting_names.ts";
-import { capitalize, nameMetric } from "./titles.ts";
+import { nameMetric } from "./titles.ts";
 import { renderEstimate, renderRanges } from "./value_tables.ts";
+import { capitalize } from "../../actors/util/text.ts";
 
 export function renderMatrixSection(matrix: Matrix, palette: Palette): Markup {
   const columns = listReportColumns(matrix).map((column) => ({ ...column, title: column.caption }));

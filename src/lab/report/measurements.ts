@@ -1,6 +1,6 @@
 // Shows what a scenario measured: the key figures, and the distributions of their samples.
 
-import { pluralize } from "../../actors/util/text.ts";
+import { capitalize, pluralize } from "../../actors/util/text.ts";
 import { sampleCsvLines } from "../summary/csv.ts";
 import type { Summary } from "../summary/summarise.ts";
 import {
@@ -17,7 +17,7 @@ import { html, type Markup, section } from "./html.ts";
 import { type Palette, PLAIN } from "./palette.ts";
 import { PANEL_PLOT } from "./panel.ts";
 import type { ReportInput } from "./report_input.ts";
-import { capitalize, nameGroup, nameMetric, nameStat } from "./titles.ts";
+import { nameGroup, nameMetric, nameStat } from "./titles.ts";
 import { renderRanges } from "./value_tables.ts";
 import { listSamples } from "../summary/read_samples.ts";
 import {

@@ -3,7 +3,7 @@
 import { seedsText } from "../core/results/run_result.ts";
 import { html, type Markup, section } from "./html.ts";
 import type { ReportInput } from "./report_input.ts";
-import { capitalize } from "./titles.ts";
+import { capitalize } from "../../actors/util/text.ts";
 
 export function renderReproduceSection(
   { commands, sources = [], facts, results }: ReportInput,

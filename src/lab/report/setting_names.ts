@@ -3,7 +3,7 @@
 import type { Matrix } from "../run_folder/matrix.ts";
 import type { Schedule } from "../scenario/mod.ts";
 import { hasRandomLimits } from "../scenario/to_schedule.ts";
-import { capitalize } from "./titles.ts";
+import { capitalize } from "../../actors/util/text.ts";
 
 /** The names of keys, by the last one or two segments of their paths. */
 const KEY_NAMES: ReadonlyMap<string, string> = new Map([

@@ -61,10 +61,6 @@ export function nameStat(name: string): string {
   return `${words} ${nameMetric(metric)}`;
 }
 
-export function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
 function toOrdinal(n: number): string {
   const isTeen = n > 10 && n < 20;
   return `${n}${(isTeen ? undefined : { 1: "st", 2: "nd", 3: "rd" }[n % 10]) ?? "th"}`;

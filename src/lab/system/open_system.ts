@@ -2,7 +2,7 @@
 
 import { Experiment, type ExperimentOptions } from "../core/experiment.ts";
 import { Recorder } from "../core/recorder.ts";
-import { checkMode } from "../core/run_options.ts";
+import { requireMode } from "../core/run_options.ts";
 import type { Schedule } from "../core/schedule/schedule.ts";
 import { ActorErrors } from "./actor_errors.ts";
 import { traceWorkFailure, type WorkFailure } from "./checks.ts";
@@ -37,7 +37,7 @@ async function startRun(
   { system: path, params = {}, allow = [] }: Schedule,
   options: ExperimentOptions,
 ): Promise<Experiment<SystemSubject>> {
-  checkMode(options.mode);
+  if (options.mode !== undefined) requireMode(options.mode);
   options.signal?.throwIfAborted();
   // A module may keep the console's functions as it loads.
   if (options.mode === "sim") interceptConsole();

@@ -3,19 +3,11 @@
 import { toError } from "../../actors/mod.ts";
 import { escapeTraceText, formatTraceValue } from "../../simulation/trace/format_value.ts";
 import { History, type Operation } from "../../simulation/testing/history.ts";
+import type { LabEventMap } from "../../p2p/cluster/events/fault_events.ts";
 import type { OperationCalls } from "./operation_calls.ts";
 
 /** The data of a `lab.operation` trace line. */
-export type OperationData = {
-  readonly client: string;
-  /** The call as text, such as `write(3)`. */
-  readonly call: string;
-  /** The start of the operation, in milliseconds since the start of the run. */
-  readonly begin: number;
-  readonly outcome: "ok" | "error" | "pending";
-  /** The reply or the error, as text. */
-  readonly result: string;
-};
+export type OperationData = LabEventMap["lab.operation"];
 
 /** A client operation, with its outcome and the position of its trace line. */
 export interface TracedOperation {

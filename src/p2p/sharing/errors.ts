@@ -362,9 +362,3 @@ export function escapeName(name: unknown): string {
     : name;
   return `"${cut.replace(UNPRINTABLE, (found) => `\\u{${found.codePointAt(0)!.toString(16)}}`)}"`;
 }
-
-/** Returns the code of an error that may come from another thread, or an empty string. */
-export function codeOf(error: unknown): string {
-  const code = typeof error === "object" && error !== null && "code" in error ? error.code : "";
-  return typeof code === "string" ? code : "";
-}

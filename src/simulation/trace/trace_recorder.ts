@@ -12,6 +12,7 @@ import type { ThreadLoop } from "../thread_loop.ts";
 import type { ThreadName } from "../network/network.ts";
 import { describeFault } from "./describe_fault.ts";
 import { escapeTraceText, formatTraceValue } from "./format_value.ts";
+import { attempt } from "../../actors/util/attempt.ts";
 
 export const TEST = "test";
 
@@ -381,11 +382,7 @@ export class TraceRecorder {
 
 /** Unlike a message, the result of a real call can be any object, with getters that throw. */
 function formatRealValue(value: unknown): string {
-  try {
-    return formatTraceValue(value);
-  } catch {
-    return "an object";
-  }
+  return attempt(() => formatTraceValue(value)) ?? "an object";
 }
 
 /** The simulation does not copy this object in transit, so it identifies the message on arrival. */

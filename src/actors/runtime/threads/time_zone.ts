@@ -3,6 +3,7 @@
 import process from "node:process";
 import { InvalidOptionError } from "../../errors.ts";
 import { isPermitted } from "../core/permissions.ts";
+import { attempt } from "../../util/attempt.ts";
 
 /** @throws InvalidOptionError if `zone`, a thread's `TZ`, is not the time zone of the process */
 export function checkTimeZone(zone: string | undefined): void {
@@ -17,9 +18,5 @@ export function checkTimeZone(zone: string | undefined): void {
 
 /** Returns the canonical name of `timeZone`, or undefined if it is unknown. */
 function resolveZone(timeZone: string | undefined): string | undefined {
-  try {
-    return new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone);
 }

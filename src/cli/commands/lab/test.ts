@@ -12,7 +12,7 @@ import { formatOrderings } from "../../../simulation/search/seeds.ts";
 import { searchSeeds } from "../../../simulation/testing/search_seeds.ts";
 import { applyInvocationToLine } from "../../invocation.ts";
 import { shellWord } from "../../shell.ts";
-import { codeOf, UsageError } from "../../errors.ts";
+import { UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import {
   createProgressRegion,
@@ -24,6 +24,7 @@ import { formatDuration } from "../../../actors/util/units.ts";
 import { jsonLine } from "../../text/json.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
 import { pluralize, printable } from "../../../actors/util/text.ts";
+import { codeOf } from "../../../actors/util/is_error.ts";
 
 interface TestOptions {
   readonly minutes: number;

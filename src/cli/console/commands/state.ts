@@ -2,7 +2,7 @@
 
 import type { PeerStatus } from "../../../p2p/cluster/api.ts";
 import { uriOf } from "../../../p2p/peer/args.ts";
-import { codeOf, ConsoleError } from "../../errors.ts";
+import { ConsoleError } from "../../errors.ts";
 import { formatBytes, formatPercent } from "../../../actors/util/units.ts";
 import { pluralize, printable } from "../../../actors/util/text.ts";
 import { formatTable } from "../../text/columns.ts";
@@ -13,6 +13,7 @@ import { formatRelaySuffix } from "../../machines.ts";
 import { unlessAborted } from "../../waiting.ts";
 import type { ConsoleCommand, ConsoleSession } from "../session.ts";
 import { NOTICE_LEVELS } from "../notices.ts";
+import { codeOf } from "../../../actors/util/is_error.ts";
 
 export const status: ConsoleCommand = {
   name: "status",

@@ -4,9 +4,10 @@ import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { type Clock, StoreError, toError } from "../../../actors/mod.ts";
 import { FileLock } from "../../../actors/runtime/threads/disk/file_lock.ts";
-import { attempt, connectLike, isBusy, retryIfBusy } from "./driver.ts";
+import { connectLike, isBusy, retryIfBusy } from "./driver.ts";
 import { Handle, LOST_LOG, type SqliteSource } from "./handle.ts";
 import { findMissingParts, prepareTables } from "./schema.ts";
+import { attempt } from "../../../actors/util/attempt.ts";
 
 /** How long an operation waits for another program's transaction. */
 export const BUSY_TIMEOUT_MS = 30_000;

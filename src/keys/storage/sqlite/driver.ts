@@ -5,6 +5,7 @@ import { basename, dirname, isAbsolute, join, sep } from "node:path";
 import process from "node:process";
 import type { Clock } from "../../../actors/mod.ts";
 import { errorMessage } from "../../../actors/util/is_error.ts";
+import { attempt } from "../../../actors/util/attempt.ts";
 
 const BUSY_POLL_MS = 10;
 /** The low byte of the extended result codes of all constraints. */
@@ -85,15 +86,6 @@ export function connectLike(model: SqliteConnection, path: string): SqliteConnec
     const file = findFile(connection);
     return basename(file) === basename(path) ? connection : undefined;
   }) ?? new (loadDriver())(path);
-}
-
-/** Returns the result of `work`, or undefined if it throws. */
-export function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
 }
 
 /**

@@ -1,6 +1,7 @@
 // The tables of durable keys. Names, keys, collections, errors and outcome IDs are escaped.
 
-import { attempt, type SqliteConnection } from "./driver.ts";
+import type { SqliteConnection } from "./driver.ts";
+import { attempt } from "../../../actors/util/attempt.ts";
 
 const VERSION = 1;
 

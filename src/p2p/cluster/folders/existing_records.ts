@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { PRIVATE_FOLDER } from "../../../actors/disk.ts";
 import { closeToOthers } from "../../../actors/runtime/threads/disk/make_folder.ts";
 import { HASH_CACHES, MACHINES, NETWORKS, privateFolderOf } from "./private_folder.ts";
+import { attempt } from "../../../actors/util/attempt.ts";
 
 /**
  * Closes the records in the run folder `root` and in `downloads`. If `root` is in a `.troupe`
@@ -36,9 +37,5 @@ function withNetworkFolders(folder: string): string[] {
 
 /** Returns no paths if the folder is missing or unreadable. */
 function listPaths(folder: string): string[] {
-  try {
-    return readdirSync(folder).map((name) => join(folder, name));
-  } catch {
-    return [];
-  }
+  return attempt(() => readdirSync(folder).map((name) => join(folder, name))) ?? [];
 }

@@ -3,16 +3,11 @@
 import { backoffDelay } from "../../../actors/backoff.ts";
 import { unlessAborted } from "../../../actors/clock.ts";
 import { type Abortable, AskTimeoutError } from "../../../actors/mod.ts";
-import {
-  BadChunkError,
-  BadManifestError,
-  BadMessageError,
-  codeOf,
-  HolderStalledError,
-} from "../errors.ts";
+import { BadChunkError, BadManifestError, BadMessageError, HolderStalledError } from "../errors.ts";
 import { withExtendableTimeout } from "../time_slicer.ts";
 import { DEFAULT_STALL_TIMEOUTS, type StallTimeouts, type SwarmOptions } from "./options.ts";
 import type { Swarm } from "./swarm.ts";
+import { codeOf } from "../../../actors/util/is_error.ts";
 
 /** The longest wait for a reply, including the time in the holder's upload queue. */
 export const MAX_WAIT_MS = 3_600_000;
@@ -210,7 +205,7 @@ export class HolderHealth {
   /** Pauses a busy holder. After any other error, the holder must be dropped. */
   recordFailure(error: unknown, isForChunk: boolean): "wait" | "drop" {
     const { clock, random } = this.#options;
-    if (BUSY_ERROR_CODES.includes(codeOf(error)) && this.#busyReplies < MAX_BUSY_PAUSES) {
+    if (BUSY_ERROR_CODES.includes(codeOf(error) ?? "") && this.#busyReplies < MAX_BUSY_PAUSES) {
       if (!this.isPaused) {
         const pauseMs = backoffDelay(BUSY_PAUSES, this.#busyReplies++, () => random.next());
         this.pausedUntil = clock.now() + pauseMs;

@@ -7,7 +7,8 @@ import process from "node:process";
 import type { DatabaseSync } from "node:sqlite";
 import { DiskError } from "../../../mod.ts";
 import { errorMessage } from "../../../util/is_error.ts";
-import { diskError, tryOrDefault } from "./fs_adapters.ts";
+import { diskError } from "./fs_adapters.ts";
+import { attempt } from "../../../util/attempt.ts";
 
 /** How often the file may be replaced during {@linkcode FileLock.take} before it counts as busy. */
 const MAX_TAKE_ATTEMPTS = 20;
@@ -99,7 +100,7 @@ export class FileLock {
     const mayRemove = this.#isHeld && this.#isInPlace();
     // Windows cannot remove an open file. Elsewhere, only the lock's owner may remove it.
     if (process.platform === "win32") this.close();
-    if (mayRemove) tryOrDefault(() => rmSync(this.#file!.path), undefined);
+    if (mayRemove) attempt(() => rmSync(this.#file!.path));
     this.close();
   }
 
@@ -122,7 +123,7 @@ export class FileLock {
   }
 
   release(): void {
-    if (this.#isHeld) tryOrDefault(() => this.#connection.exec("ROLLBACK"), undefined);
+    if (this.#isHeld) attempt(() => this.#connection.exec("ROLLBACK"));
     this.#isHeld = false;
   }
 
@@ -140,7 +141,7 @@ export function openDatabase(path: string): DatabaseSync {
 }
 
 function statFile(path: string): BigIntStats | undefined {
-  return tryOrDefault(() => statSync(path, { bigint: true, throwIfNoEntry: false }), undefined);
+  return attempt(() => statSync(path, { bigint: true, throwIfNoEntry: false }));
 }
 
 function explainFailure(cause: unknown, path: string): DiskError {

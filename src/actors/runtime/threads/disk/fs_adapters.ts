@@ -85,14 +85,6 @@ export function statSync(path: string): FileStat | undefined {
   }
 }
 
-export function tryOrDefault<T>(work: () => T, fallback: T): T {
-  try {
-    return work();
-  } catch {
-    return fallback;
-  }
-}
-
 export function toStat(stats: BigIntStats): FileStat {
   const bits = Number(stats.mode);
   const mode = bits & 0o777;

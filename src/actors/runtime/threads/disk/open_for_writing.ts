@@ -2,8 +2,8 @@
 
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { tryOrDefault } from "./fs_adapters.ts";
 import { yieldToEventLoop } from "./list_folder.ts";
+import { attempt } from "../../../util/attempt.ts";
 
 const PROC_DIR = "/proc";
 
@@ -29,8 +29,8 @@ export async function openForWriting(folders: readonly string[]): Promise<Readon
   for (const name of fs.readdirSync(PROC_DIR)) {
     if (!/^\d+$/.test(name)) continue;
     const processDir = `${PROC_DIR}/${name}`;
-    for (const number of tryOrDefault(() => fs.readdirSync(`${processDir}/fd`), [])) {
-      const path = tryOrDefault(() => fs.readlinkSync(`${processDir}/fd/${number}`), "");
+    for (const number of attempt(() => fs.readdirSync(`${processDir}/fd`)) ?? []) {
+      const path = attempt(() => fs.readlinkSync(`${processDir}/fd/${number}`)) ?? "";
       const isBelow = folders.some((folder) => path.startsWith(join(folder, "/")));
       if (isBelow && isForWriting(processDir, number)) written.add(path);
       await yieldIfDue();
@@ -42,7 +42,7 @@ export async function openForWriting(folders: readonly string[]): Promise<Readon
 
 /** @param number a file descriptor of the process whose `/proc` folder is `processDir` */
 function isForWriting(processDir: string, number: string): boolean {
-  const info = tryOrDefault(() => fs.readFileSync(`${processDir}/fdinfo/${number}`, "latin1"), "");
+  const info = attempt(() => fs.readFileSync(`${processDir}/fdinfo/${number}`, "latin1")) ?? "";
   const flags = parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? "0", 8);
   return (flags & ACCESS_MODE_MASK) !== 0;
 }

@@ -7,14 +7,9 @@ import process from "node:process";
 import { DiskError, type FileStat } from "../../../mod.ts";
 import { PRIVATE_FOLDER } from "../../../disk.ts";
 import { fsyncInBackground, OPEN_FLAGS, setAttributesSync } from "./disk_file.ts";
-import {
-  hasSystemCode,
-  statSync,
-  toStat,
-  tryOrDefault,
-  UNSUPPORTED_ON_WINDOWS,
-} from "./fs_adapters.ts";
+import { hasSystemCode, statSync, toStat, UNSUPPORTED_ON_WINDOWS } from "./fs_adapters.ts";
 import { makePrivateFolder } from "./make_folder.ts";
+import { attempt } from "../../../util/attempt.ts";
 
 /** The error codes for a file system without links, or a user who may not create them. */
 const NO_LINK_CODES: readonly string[] = [
@@ -74,7 +69,7 @@ export async function renameAcrossDevices(
     fs.rmSync(copy, { force: true });
     // Ignore a failure to remove the temporary folder. Concurrent renames also use it, so it is
     // empty only when the last of them has finished.
-    tryOrDefault(() => fs.rmdirSync(folder), undefined);
+    attempt(() => fs.rmdirSync(folder));
   }
 }
 
@@ -91,7 +86,7 @@ async function copyDurably(from: string, to: string): Promise<void> {
       throw error;
     });
     const { mtime } = toStat(fs.lstatSync(from, { bigint: true }));
-    tryOrDefault(() => setAttributesSync(fd, { mtime }), undefined);
+    attempt(() => setAttributesSync(fd, { mtime }));
     await fsyncInBackground(fd);
   } finally {
     fs.closeSync(fd);

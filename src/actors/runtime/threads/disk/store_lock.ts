@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { type LockedFiles, STORES_LOCK_FILE } from "../../../disk.ts";
 import { OPEN_FLAGS } from "./disk_file.ts";
 import { FileLock } from "./file_lock.ts";
-import { diskError, hasSystemCode, realPathSync, removeSync, tryOrDefault } from "./fs_adapters.ts";
+import { diskError, hasSystemCode, realPathSync, removeSync } from "./fs_adapters.ts";
 import { renameKeepingMode, retryWhileInUse } from "./rename.ts";
+import { attempt } from "../../../util/attempt.ts";
 
 /** Opening a lock costs about as much as a write, so a thread keeps this many open. */
 const MAX_OPEN_LOCKS = 64;
@@ -76,7 +77,7 @@ class StoreFolder {
 
   /** Leaves the file to its owner if it is locked. The next write creates it again. */
   removeLockFile(): void {
-    tryOrDefault(() => this.#acquire()[Symbol.dispose](), undefined);
+    attempt(() => this.#acquire()[Symbol.dispose]());
     this.#close();
     if (this.#users.size === 0) folders.delete(this.#path);
   }
@@ -102,9 +103,9 @@ class StoreFolder {
 }
 
 const FILES: LockedFiles = {
-  read: (path) => attempt("read", path, () => readIfPresent(path)),
-  remove: (path) => attempt("remove", path, () => removeSync(path)),
-  rename: (from, to) => attempt("rename", from, () => renameKeepingMode(from, to)),
+  read: (path) => withDiskErrorsSync("read", path, () => readIfPresent(path)),
+  remove: (path) => withDiskErrorsSync("remove", path, () => removeSync(path)),
+  rename: (from, to) => withDiskErrorsSync("rename", from, () => renameKeepingMode(from, to)),
 };
 
 function readIfPresent(path: string): Uint8Array | undefined {
@@ -120,7 +121,7 @@ function readIfPresent(path: string): Uint8Array | undefined {
   }
 }
 
-function attempt<T>(operation: string, path: string, work: () => T): T {
+function withDiskErrorsSync<T>(operation: string, path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
