@@ -26,6 +26,11 @@ function table(titles, rows) {
     );
 }
 
+/** @param {readonly (readonly string[])[]} rows each term with its meaning */
+function definitions(rows) {
+  return rows.map(([term, meaning]) => `- ${term}: ${meaning}\n`).join("");
+}
+
 /** Returns the CLI reference as Markdown, generated from the help of each command. */
 async function commands() {
   const { makeProgram } = await load("cli/program");
@@ -65,23 +70,21 @@ function renderCommand(command, examples) {
     const name = argument.variadic ? `${argument.name()}...` : argument.name();
     return [code(argument.required ? `<${name}>` : `[${name}]`), argument.description];
   });
-  const groups = new Map([["Argument", operands]]);
+  const groups = new Map([["", operands]]);
   for (const option of command.options.filter((option) => !isClusterOption(option))) {
-    const heading = option.helpGroupHeading?.replace(/s:$/, "") ?? "Option";
+    const heading = option.helpGroupHeading ?? "";
     groups.set(heading, [...groups.get(heading) ?? [], [
       code(option.flags),
       describeOption(option),
     ]]);
   }
-  const tables = [...groups].filter(([, rows]) => rows.length > 0).map(([heading, rows]) =>
-    table(
-      [heading, "Description"],
-      rows.map(([term = "", text = ""]) => [term, escapePlaceholders(text)]),
-    )
+  const lists = [...groups].filter(([, rows]) => rows.length > 0).map(([heading, rows]) =>
+    (heading && `${heading}\n\n`) +
+    definitions(rows.map(([term = "", text = ""]) => [term, escapePlaceholders(text)]))
   );
   return [
     `#### ${code(`troupe ${command.name()}`)}: ${command.summary()}\n`,
-    ...tables,
+    ...lists,
     `\`\`\`sh\n${examples.map(([line, what]) => `${line}    # ${what}\n`).join("")}\`\`\`\n`,
   ].join("\n");
 }
@@ -116,9 +119,10 @@ async function postgresTables(part) {
   return `\`\`\`sql\n${new Schema("public").qualify(sql)}\n\`\`\`\n`;
 }
 
-function errorTable() {
-  const rows = errorCodes().map((entry) => [code(entry.code), code(entry.name), entry.text]);
-  return table(["Code", "Class", "Description"], rows);
+function errorList() {
+  return definitions(
+    errorCodes().map((entry) => [`${code(entry.code)} (${code(entry.name)})`, entry.text]),
+  );
 }
 
 async function methods() {
@@ -190,12 +194,10 @@ async function glossary() {
   const faultTexts = new Set(Object.values(FAULT_ROWS).map(({ description }) => description));
   const isListed = (/** @type {{ text: string }} */ { text }) => !faultTexts.has(text);
   return Object.entries(GLOSSARY).map(([heading, words]) =>
-    `## ${heading}\n\n` + table(
-      ["Term", "Meaning", "See also"],
+    `## ${heading}\n\n` + definitions(
       words.filter(isListed).map(({ names: [usual, ...others], text, page }) => [
-        [`**${usual}**`, ...others].join(", "),
+        [`[**${usual}**](${posix.relative("reference", page)}.md)`, ...others].join(", "),
         text,
-        `[${posix.basename(page).replaceAll("_", " ")}](${posix.relative("reference", page)}.md)`,
       ]),
     )
   ).join("\n");
@@ -224,7 +226,7 @@ async function invariants() {
 const PARTS = {
   commands,
   "exit codes": exitCodes,
-  "error codes": errorTable,
+  "error codes": errorList,
   methods,
   events,
   faults,

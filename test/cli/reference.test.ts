@@ -25,12 +25,12 @@ test("docs/reference/cli.md lists every command with its options (update it with
         ...definition.examples.map(([line]) => line),
         ...command.options.map(({ long }) => long ?? "")
           .filter((long) => long !== "--cluster" || !selecting.includes(`\`${name}\``)),
-        // In a table a line stands for the end of a cell.
         ...command.registeredArguments.map((operand) =>
-          operand.description.replace(` ${RUN_ARGUMENT_HELP}`, "").replaceAll("|", "\\|")
+          operand.description.replace(` ${RUN_ARGUMENT_HELP}`, "")
         ),
       ];
-      return wanted.filter((part) => !section.split("####")[0]?.includes(part))
+      const unwrapped = section.split("####")[0]!.replaceAll("\n  ", " ");
+      return wanted.filter((part) => !unwrapped.includes(part))
         .map((part) => `${name}: ${part}`);
     });
   assert.deepEqual(missing, []);
