@@ -5,7 +5,7 @@ import { createHook, executionAsyncResource } from "node:async_hooks";
 import { test } from "node:test";
 import { actor, createSystem } from "../../src/actor.ts";
 
-const skip = "Deno" in globalThis || "Bun" in globalThis;
+const skip = "Bun" in globalThis;
 
 test("a tracer built on createHook() follows a tell between two actors", { skip }, async () => {
   const spans = new WeakMap();
