@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { keyedRandom } from "../../src/actors/mod.ts";
+import { drawEpisodes } from "../../src/simulation/nemesis/episode_series.ts";
 import { drawSeries } from "../../src/simulation/nemesis/fault_series.ts";
 import {
   drawMissedBroadcasts,
@@ -26,7 +27,7 @@ const MOMENTS = Array.from({ length: 100 }, (_, sentIn) =>
 function listSeeds(
   draw: typeof drawMissedBroadcasts,
   kinds: readonly RandomFaultKind[],
-  toleratesPowerFailure = true,
+  { toleratesPowerFailure = true, moments = MOMENTS } = {},
 ): (readonly FaultAction[])[][] {
   const setting: SeriesSetting = {
     profile: {
@@ -50,7 +51,7 @@ function listSeeds(
   };
   return Array.from({ length: 40 }, (_, seed) => {
     const series = draw(keyedRandom(`${seed}`), setting)!;
-    return MOMENTS.map((moment, now) => series(moment, now));
+    return moments.map((moment, now) => series(moment, now));
   });
 }
 
@@ -74,12 +75,40 @@ test("crashes meet missed broadcasts in some seeds, and each also occurs without
 });
 
 test("a crash strikes every crashable actor at once only if the supervisors tolerate that", () => {
-  const hasPowerFailures = (isTolerated: boolean): boolean =>
-    listSeeds(drawSeries, ["crash"], isTolerated).some((seed) => {
+  const hasPowerFailures = (toleratesPowerFailure: boolean): boolean =>
+    listSeeds(drawSeries, ["crash"], { toleratesPowerFailure }).some((seed) => {
       const strikes = seed.filter(({ length }) => length > 0);
       return strikes.length > 3 && strikes.every(({ length }) => length >= 2);
     });
   assert.deepEqual([hasPowerFailures(true), hasPowerFailures(false)], [true, false]);
+});
+
+test("many seeds leave most of the run to one source of faults", () => {
+  const isPursuit = ({ do: kind, who, peer, only }: FaultAction): boolean =>
+    kind === "delay" && who !== "*" && peer === undefined && only === undefined;
+  const undisturbed = listSeeds(drawSeries, ["crash", "delay"]).filter((seed) =>
+    seed.flat().some(isPursuit) && !seed.slice(MOMENTS.length / 3).flat().some(isCrash)
+  );
+  assert.ok(undisturbed.length >= 4, `${undisturbed.length} seeds`);
+});
+
+test("some seeds have only power failures at first, and other faults later", () => {
+  const opened = listSeeds(drawSeries, ["crash", "partition"]).filter((seed) => {
+    const early = seed.slice(0, MOMENTS.length / 4).filter(({ length }) => length > 0);
+    return early.length > 0 && !seed.flat().every(isCrash) &&
+      early.every((faults) => faults.length >= 2 && faults.every(isCrash));
+  });
+  assert.ok(opened.length >= 4, `${opened.length} seeds`);
+});
+
+test("in some seeds, the sender of every overtaken message is cut off", () => {
+  const late = [100, 101, 200];
+  const moments = MOMENTS.map((moment, i) => late.includes(i) ? { ...moment, sentIn: 0 } : moment);
+  const seeds = listSeeds(drawEpisodes, ["partition"], { moments });
+  const following = seeds.filter((seed) =>
+    late.every((i) => seed[i]![0]?.who === moments[i]!.sender)
+  );
+  assert.ok(following.length >= 10, `${following.length} seeds`);
 });
 
 test("a broadcast misses single receivers, and other calls are left alone", () => {

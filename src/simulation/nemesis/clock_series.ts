@@ -12,7 +12,7 @@ const SKEW_MS = [100, 60_000] as const;
 const TURNS = 2;
 const MAX_WRONG_CLOCKS = 4;
 /** The fraction of seeds in which wall clocks are wrong. That matters only with other faults. */
-const JUMP_SHARE = 0.5;
+const JUMP_SHARE = 0.3;
 /** The fraction of seeds in which clocks drift, if the user states a bound. */
 const DRIFT_SHARE = 0.5;
 

@@ -2,8 +2,9 @@
 // receiver with outdated knowledge.
 
 import type { Random } from "../../actors/mod.ts";
+import { drawSkew } from "./clock_series.ts";
 import { logUniform, pick } from "./choices.ts";
-import { drawJitter, MAX_DELAY_MS, type Range } from "./network_series.ts";
+import { drawJitter, MAX_DELAY_MS } from "./network_series.ts";
 import { RECEIPT } from "./profile.ts";
 import { EVERY_ACTOR, type FaultAction, type RandomFaultKind } from "./schedule.ts";
 import {
@@ -14,6 +15,7 @@ import {
   isAllowed,
   listKinds,
   NONE,
+  type Range,
   type SeriesSetting,
   toCrashes,
 } from "./series_setting.ts";
@@ -21,55 +23,58 @@ import {
 /** The range of the chance that a kind of message, such as `tell vote`, leads to a fault. */
 const PERCENT = [4, 64] as const;
 /** The range of a pursuit's durations, as a multiple of a timer. The others must notice the absence. */
-const PURSUIT_TIMERS = [2.5, 4.5] as const;
+const PURSUIT_TIMERS = [2.75, 5] as const;
 /** The fraction of pursuits that hold the actor's messages. They keep the others in doubt. */
-const HOLD_SHARE = 0.7;
+const HOLD_SHARE = 0.8;
 /** The longest time between two episodes, as a fraction of an episode's length. */
-const MAX_GAP = 0.5;
-/** The fraction of the series of episodes in which actors crash as each episode begins. */
-const CRASH_SHARE = 0.4;
+const MAX_GAP = 0.3;
 
 interface Episode {
   /** The kinds of fault without which the episode is pointless. */
   readonly needs: readonly RandomFaultKind[];
-  readonly weight: number;
   /** The range of its length, as a multiple of a timer. */
   readonly timers: Range;
-  /** @param late a delay that is shorter than the length `ms` */
-  draw(sender: string, receiver: string, ms: number, late: number): FaultAction[];
+  /** The fraction of its series in which the receiver crashes as each episode begins. Default: 0. */
+  readonly crashShare?: number;
+  /** Whether each message that was overtaken begins an episode, even during another one. */
+  readonly followsOldMessages?: boolean;
+  draw(sender: string, receiver: string, ms: number, random: Random): FaultAction[];
 }
 
 const EPISODES: readonly Episode[] = [
   // The sender hears nothing, repeats its request, and then gets the replies to the old one.
   {
     needs: ["delay"],
-    weight: 1,
     timers: [1.1, 2.5],
     draw: (sender, _receiver, ms) => [{ do: "delay", who: EVERY_ACTOR, peer: sender, for: ms }],
   },
   // The two have to decide about each other without hearing from each other.
   {
     needs: ["partition"],
-    weight: 2,
-    timers: [2, 6],
+    timers: [2, 5],
+    crashShare: 0.9,
     draw: (sender, receiver, ms) => [{ do: "partition", who: sender, peer: receiver, for: ms }],
   },
-  // The message is the last that the others hear of its sender.
+  // The message is the last that the others hear of its sender, which cannot correct it.
   {
     needs: ["partition"],
-    weight: 2,
     timers: [3, 8],
+    crashShare: 0.25,
+    followsOldMessages: true,
     draw: (sender, _receiver, ms) => [{ do: "partition", who: sender, for: ms }],
   },
-  // The sender gets a late reply, while the receiver hears no more from it.
+  // The sender gets a late reply, the receiver hears no more from it, and their clocks disagree.
   {
     needs: ["delay", "loss"],
-    weight: 3,
     timers: [8, 16],
-    draw: (sender, receiver, ms, late) => [
-      { do: "delay", who: receiver, peer: sender, by: late, for: ms },
-      { do: "loss", who: sender, peer: receiver, for: ms },
-    ],
+    draw(sender, receiver, ms, random) {
+      const by = Math.min(MAX_DELAY_MS, Math.ceil(ms * (0.3 + 0.3 * random.next())));
+      return [
+        { do: "delay", who: receiver, peer: sender, by, for: ms },
+        { do: "loss", who: sender, peer: receiver, for: ms },
+        { do: "clock", who: pick(random, [sender, receiver]), skew: drawSkew(random), for: ms },
+      ];
+    },
   },
 ];
 
@@ -78,30 +83,25 @@ export function drawEpisodes(random: Random, setting: SeriesSetting): FaultSerie
   const { profile, targets, hasMessages } = setting;
   const possible = EPISODES.filter(({ needs }) => needs.every((kind) => targets.has(kind)));
   if (possible.length === 0 || !hasMessages) return undefined;
-  const episode = pick(random, possible.flatMap((one) => Array<Episode>(one.weight).fill(one)));
+  const { timers, crashShare = 0, followsOldMessages = false, draw } = pick(random, possible);
   const isDue = drawTrigger(random, setting);
-  const crashable = random.next() < CRASH_SHARE ? targets.get("crash") ?? [] : [];
-  // The actors that receive the same kind of message have the same role, such as replicas.
-  const strikesRole = random.next() < 0.5;
+  const crashable = random.next() < crashShare ? targets.get("crash") ?? [] : [];
   const disk = drawDiskLoss(random);
-  const receiversByAction = new Map<string, Set<string | undefined>>();
+  const newestByLink = new Map<string, number>();
   let next = 0;
-  return ({ action, thread, sender: from }, now) => {
-    if (from === undefined) return NONE;
-    const receivers = receiversByAction.getOrInsertComputed(action, () => new Set()).add(thread);
-    if (now < next || !isDue(action)) return NONE;
+  return ({ action, thread, sender: from, sentIn }, now) => {
+    if (from === undefined || sentIn === undefined) return NONE;
+    const link = `${from}>${thread}`;
+    const isOld = followsOldMessages && sentIn < (newestByLink.get(link) ?? 0);
+    if (!isOld) newestByLink.set(link, sentIn);
+    if ((now < next && !isOld) || !isDue(action, isOld)) return NONE;
     const [sender, receiver] = [findActorOn(profile, from), findActorOn(profile, thread)];
     if (sender === undefined || receiver === undefined) return NONE;
-    const ms = drawJitter(random, setting, episode.timers);
-    const late = Math.min(MAX_DELAY_MS, Math.ceil(ms * (0.3 + 0.3 * random.next())));
+    const ms = drawJitter(random, setting, timers);
     next = now + ms * (1 + MAX_GAP * random.next());
-    const victims = crashable.filter((actor) =>
-      actor.thread !== from && (strikesRole ? receivers.has(actor.thread) : actor.thread === thread)
-    );
-    const faults = episode.draw(sender, receiver, ms, late);
     return [
-      ...faults.filter((one) => isAllowed(setting, one)),
-      ...toCrashes(victims, disk, setting),
+      ...draw(sender, receiver, ms, random).filter((fault) => isAllowed(setting, fault)),
+      ...toCrashes(crashable.filter((actor) => actor.thread === thread), disk, setting),
     ];
   };
 }
@@ -134,13 +134,13 @@ export function drawPursuit(random: Random, setting: SeriesSetting): FaultSeries
 function drawTrigger(
   random: Random,
   { profile }: SeriesSetting,
-): (action: string) => boolean {
+): (action: string, isCertain?: boolean) => boolean {
   const percents = new Map<string, number>();
   let left = countDensestSeries(profile);
-  return (action) => {
+  return (action, isCertain = false) => {
     if (left === 0 || !RECEIPT.test(action)) return false;
     const percent = percents.getOrInsertComputed(action, () => logUniform(random, ...PERCENT));
-    if (random.below(100) >= percent) return false;
+    if (!isCertain && random.below(100) >= percent) return false;
     left--;
     return true;
   };

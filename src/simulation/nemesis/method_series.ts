@@ -17,17 +17,13 @@ import {
 } from "./series_setting.ts";
 
 /** The chance that a method is disturbed for a turn. */
-const METHOD_CHANCE = 0.35;
+const METHOD_CHANCE = 0.5;
 /** The fraction of the faults on a method that lose its calls. The others make them late. */
-const METHOD_LOSS_SHARE = 0.2;
-/** The fraction of seeds in which the missed receiver gets nothing. Otherwise, its call is late. */
-const BROADCAST_LOSS_SHARE = 0.7;
-/** The chance that an actor's calls of a method miss a receiver. */
-const MISS_CHANCE = 0.85;
-/** The chance that those calls are slow for all receivers, so that other exchanges overtake them. */
-const SLOW_CHANCE = 0.45;
+const METHOD_LOSS_SHARE = 0.15;
+/** The chance that an actor's broadcasts of a method are slow, so that other exchanges overtake them. */
+const SLOW_CHANCE = 0.5;
 /** The ranges of the delays, as multiples of a timer. */
-const LATE_TIMERS = { method: [2, 6], broadcast: [1, 3] } as const;
+const LATE_TIMERS = [2, 6] as const;
 const SLOW_TIMERS = [0.3, 0.7] as const;
 /** How often the faults of a method change in a run, on average. */
 const TURNS = 2;
@@ -46,7 +42,7 @@ export function drawMethodFaults(
     // If only some calls are lost, a request reaches a minority of its receivers.
     const effect = kind === "loss"
       ? { share: pick(random, [0.6, 1]) }
-      : { by: drawDelay(random, setting, LATE_TIMERS.method) };
+      : { by: drawDelay(random, setting, LATE_TIMERS) };
     return [{ do: kind, who: EVERY_ACTOR, ...calls, ...effect }];
   });
 }
@@ -67,9 +63,8 @@ export function drawMissedBroadcasts(
   random: Random,
   setting: SeriesSetting,
 ): FaultSeries | undefined {
-  const kinds = listKinds(setting, ["loss", "delay"]);
-  if (kinds.length === 0) return undefined;
-  const kind = random.next() < BROADCAST_LOSS_SHARE ? kinds[0]! : kinds.at(-1)!;
+  const [kind] = listKinds(setting, ["loss", "delay"]);
+  if (kind === undefined) return undefined;
   const receivers = new Map<string, Set<Moment["thread"]>>();
   const lastSentIn = new Map<string, number | undefined>();
   const repeats = new Map<string, number>();
@@ -88,10 +83,10 @@ export function drawMissedBroadcasts(
     const others = [...receivers.get(action)!].filter((thread) => thread !== sender);
     const peer = findActorOn(setting.profile, pick(random, others));
     if (who === undefined || peer === undefined) return [];
-    const late = kind === "delay" && { by: drawDelay(random, setting, LATE_TIMERS.broadcast) };
+    const late = kind === "delay" && { by: drawDelay(random, setting, LATE_TIMERS) };
     const by = drawDelay(random, setting, SLOW_TIMERS);
     return [
-      ...random.next() < MISS_CHANCE ? [{ do: kind, who, peer, ...calls, ...late }] : [],
+      { do: kind, who, peer, ...calls, ...late },
       ...random.next() < SLOW_CHANCE ? [{ do: "delay", who, ...calls, by } as const] : [],
     ];
   });

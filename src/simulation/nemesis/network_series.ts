@@ -9,10 +9,9 @@ import {
   DENSITY_RANGE,
   type FaultSeries,
   NONE,
+  type Range,
   type SeriesSetting,
 } from "./series_setting.ts";
-
-export type Range = readonly [least: number, greatest: number];
 
 /** A delay outlasts its fault, and `world.calm()` waits only 30 s for messages. */
 export const MAX_DELAY_MS = 15_000;

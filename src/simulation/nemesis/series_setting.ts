@@ -30,10 +30,12 @@ export interface SeriesSetting extends Required<RandomFaults> {
 /** Returns the faults that begin just before an event, which occurs at the virtual time `now`. */
 export type FaultSeries = (moment: Moment, now: number) => readonly FaultAction[];
 
+export type Range = readonly [least: number, greatest: number];
+
 export const NONE: readonly FaultAction[] = [];
 
 export function combine(all: readonly FaultSeries[]): FaultSeries {
-  return all.length === 1 ? all[0]! : (moment, now) => all.flatMap((series) => series(moment, now));
+  return (moment, now) => all.flatMap((series) => series(moment, now));
 }
 
 /** Returns those of `kinds` that were requested and have targets. */

@@ -12,7 +12,6 @@ import {
   drawDiskLoss,
   type FaultSeries,
   isAllowed,
-  listKinds,
   NONE,
   type SeriesSetting,
   toCrashes,
@@ -27,24 +26,26 @@ const LOAD_PERCENT = [25, 400] as const;
 const ACTION_SHARE = 0.3;
 /** Lets an action that always recurs after a fault, such as a read at startup, succeed at times. */
 const MAX_EVENT_PROBABILITY = 0.5;
-/** The fraction of the series of short faults that prefer pauses, which no other source draws. */
-const PAUSE_SHARE = 0.7;
 /** The size of the densest series of crashes, relative to others. A restart costs dozens of events. */
-const MAX_CRASH_DENSITY = 0.4;
+const MAX_CRASH_DENSITY = 0.35;
 /** How many times more crashes that series has than the sparsest. A few crashes expose little. */
 const CRASH_RANGE = 3;
 /** The fraction of the series of crashes in which each crash strikes every actor. */
-const POWER_FAILURE_SHARE = 0.45;
+const POWER_FAILURE_SHARE = 0.3;
 /** The fraction in which a crash just after an event loses some of the messages of that event. */
-const LOST_SEND_SHARE = 0.7;
+const LOST_SEND_SHARE = 0.85;
 /** An actor that restarts at once forgets its state in the middle of an exchange. */
-const INSTANT_RESTART_SHARE = 0.8;
+const INSTANT_RESTART_SHARE = 0.9;
 
-export function drawCrashes(random: Random, setting: SeriesSetting): FaultSeries | undefined {
+export function drawCrashes(
+  random: Random,
+  setting: SeriesSetting,
+  powerFailureShare: number = POWER_FAILURE_SHARE,
+): FaultSeries | undefined {
   const { profile, targets } = setting;
   const actors = targets.get("crash");
   if (actors === undefined) return undefined;
-  const strikesAll = profile.toleratesPowerFailure && random.next() < POWER_FAILURE_SHARE;
+  const strikesAll = profile.toleratesPowerFailure && random.next() < powerFailureShare;
   const wanted = drawCount(random, countDensestSeries(profile) * MAX_CRASH_DENSITY, CRASH_RANGE);
   const count = Math.min(wanted, profile.toleratedCrashes) / (strikesAll ? actors.length / 2 : 1);
   const drawMs = random.next() >= INSTANT_RESTART_SHARE && drawDurations(random, wanted, setting);
@@ -61,20 +62,14 @@ export function drawCrashes(random: Random, setting: SeriesSetting): FaultSeries
   });
 }
 
-/** Returns a series of short faults of one kind other than a crash. */
-export function drawStrikes(random: Random, setting: SeriesSetting): FaultSeries | undefined {
-  const { profile, targets } = setting;
-  const kinds = listKinds(setting, ["pause", "delay", "loss", "partition"]);
-  if (kinds.length === 0) return undefined;
-  const kind = random.next() < PAUSE_SHARE ? kinds[0]! : pick(random, kinds);
-  const count = drawCount(random, countDensestSeries(profile), DENSITY_RANGE);
+export function drawPauses(random: Random, setting: SeriesSetting): FaultSeries | undefined {
+  const actors = setting.targets.get("pause");
+  if (actors === undefined) return undefined;
+  const count = drawCount(random, countDensestSeries(setting.profile), DENSITY_RANGE);
   const drawMs = drawDurations(random, count, setting);
-  return strikeAtEvents(random, count, setting, (moment) => {
-    const { name: who, thread } = pickTarget(random, targets.get(kind)!, moment);
-    const peers = profile.actors.filter((each) => each.thread && each.thread !== thread);
-    const isOneLink = kind !== "pause" && peers.length > 0 && random.next() < 0.6;
-    return [{ do: kind, who, ...(isOneLink && { peer: pick(random, peers).name }), for: drawMs() }];
-  });
+  return strikeAtEvents(random, count, setting, (moment) => [
+    { do: "pause", who: pickTarget(random, actors, moment).name, for: drawMs() },
+  ]);
 }
 
 function drawCount(random: Random, most: number, range: number): number {
