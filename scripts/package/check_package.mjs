@@ -27,7 +27,7 @@ const DENO = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).script
 const TOOLS = ["jest@30.5.2", "vitest@5.1.2", "tsx@4.23.18", "@vercel/nft@1.11.36", "next@16.5.3"];
 /** Later versions leave publishing to jsr 0.16, which npm cannot install yet. */
 const PUBLISHING_DENO = "deno@2.9.6";
-const MAX_INSTALLED_MIB = 31;
+const MAX_INSTALLED_MIB = 30;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
 // Use a short, private runtime folder, because the path of a Unix socket is limited to 103 bytes.

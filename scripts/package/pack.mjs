@@ -30,6 +30,7 @@ const DEVELOPMENT_FIELDS = [
 /** Screenshots, and the source maps of threads that run none of a user's code. */
 const OMITTED_FILES = /^docs\/.*\.png$|^dist\/workers\/.*\.cjs\.map$/;
 const OMITTED_REFERENCES = /^!\[.*\.png\)\n\n|^\/\/# sourceMappingURL=.*\n/gm;
+const WIDE_TABLE_ROW = /^\| .{150,} \|$/gm;
 
 /**
  * Runs `npm pack` in `cwd`, and returns its JSON description of the tarball.
@@ -96,11 +97,18 @@ function selectFiles() {
   return paths.filter((path) => !path.startsWith("src/web/") || mapped.has(path));
 }
 
+/** Removes the padding of a table's row, which aligns nothing once the row wraps. @param {string} row */
+function unpad(row) {
+  return row.replace(/ +\|/g, " |").replace(/(?<=\| )-{4,}(?= \|)/g, "---");
+}
+
 /** Copies a file without its references to omitted files. @param {string} path */
 function stageFile(path) {
   cpSync(join(root, path), join(stage, path));
   if (!/\.(md|cjs)$/.test(path)) return;
-  writeFileSync(join(stage, path), readText(path).replace(OMITTED_REFERENCES, ""));
+  const text = readText(path).replace(OMITTED_REFERENCES, "");
+  const isMarkdown = path.endsWith(".md");
+  writeFileSync(join(stage, path), isMarkdown ? text.replace(WIDE_TABLE_ROW, unpad) : text);
 }
 
 const into = resolve(process.argv[2] ?? ".");
