@@ -59,8 +59,7 @@ export function* checkDeterminism(source) {
   }
   for (const node of descendants(source)) {
     if (
-      ts.isIdentifier(node) && !isMemberName(node) && !isTypeUse(node) && !formatsGivenTime(node) &&
-      !copiesDate(node)
+      ts.isIdentifier(node) && !isMemberName(node) && !isTypeUse(node) && !formatsGivenTime(node)
     ) {
       if (globals.has(node.text) && !(inActor && node.text === "queueMicrotask")) {
         yield violation(node, `uses ${node.text}: take it from the context`);
@@ -94,16 +93,6 @@ export function* checkDeterminism(source) {
 function formatsGivenTime({ text, parent }) {
   return text === "Date" && ts.isNewExpression(parent) && parent.arguments?.length === 1 &&
     ts.isPropertyAccessExpression(parent.parent) && parent.parent.name.text === "toISOString";
-}
-
-/**
- * Whether an identifier is a `Date` in `new Date(Date.prototype.getTime.call(date))`, or in another
- * use of `Date.prototype`. Neither reads the clock.
- *
- * @param {ts.Identifier} node
- */
-function copiesDate({ text, parent }) {
-  return text === "Date" && /^(new Date\()?Date\.prototype\b/.test(parent.getText());
 }
 
 /**
