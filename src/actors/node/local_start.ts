@@ -26,6 +26,7 @@ import type { LeasedSpawnOptions } from "../lease.ts";
 import { POOL_WORKER_NAMES } from "../meter.ts";
 import { DEFAULT_START_TIMEOUT } from "../options.ts";
 import type { Protocol } from "../protocol.ts";
+import { untilAdopted } from "../util/awaiting_frames.ts";
 import { makeContext } from "./context_impl.ts";
 import { findKeyFeatures, getKeyFeatures, loadKeyFeatures } from "./features.ts";
 import type { ActorNode } from "./node.ts";
@@ -174,6 +175,7 @@ export class LocalStart<T> {
     }
     cell.kill(isIgnored ? NORMAL : errorReason(error));
     await cell.ended;
+    await untilAdopted();
     const isSpecific = isIgnored || error instanceof AlreadyRegisteredError;
     return this.#order.onFailed(isSpecific ? error : startError(this.#what, error));
   }

@@ -74,6 +74,14 @@ export function leadTo(callbackResult: Promise<void>, resolve: Resolvers["resolv
   void callbackResult.then(resolve as () => void);
 }
 
+/**
+ * A promise that a callback returns gets its handlers one microtask later. An async function that a
+ * callback calls must therefore await this before it looks for the awaiting functions.
+ */
+export function untilAdopted(): Promise<void> {
+  return RESOLVED.then();
+}
+
 /** Returns the stack without added frames. An error from another machine has no stack. */
 function readOwnStack(error: Error): string {
   const { stack = String(error) } = error;
