@@ -1,4 +1,8 @@
-// The series of dense faults that follow the clock: noise on all links, slow links and partitions.
+// Decides which links a seed delays, makes lossy or partitions, and for how long. Each choice is a
+// series: a function that is asked before every event, and starts faults throughout the run.
+//
+// Delays are multiples of the actors' own timers, because a timer that expires before a reply
+// exposes bugs. The numbers are heuristics, which must disturb a protocol but let it make progress.
 
 import type { Random } from "../../actors/mod.ts";
 import { logUniform, pick } from "./choices.ts";
@@ -18,7 +22,7 @@ export const MAX_DELAY_MS = 15_000;
 
 /** The fraction of the bad networks in which only some links are slow. */
 const SLOW_LINKS_SHARE = 0.7;
-/** The range of the fraction of the links that are slow at once. */
+/** The range of the fraction of the links that are slow at once, so that majorities differ. */
 const SLOW_FRACTION = [0.3, 0.6] as const;
 /** The range of the mean time for which a link stays slow, as a multiple of its jitter. */
 const SLOW_TIME = [1.5, 5] as const;
@@ -34,6 +38,7 @@ export function drawBadNetwork(random: Random, setting: SeriesSetting): FaultSer
 /** Returns a series that delivers some messages on all links twice, if that was requested. */
 export function drawDuplicates(random: Random, setting: SeriesSetting): FaultSeries | undefined {
   if (!setting.kinds.includes("duplicate") || !setting.targets.has("loss")) return undefined;
+  // One duplicate can expose a bug, so two periods with a low share suffice.
   const duplicate = { do: "duplicate", who: EVERY_ACTOR, share: 0.2 } as const;
   const longest = Math.min(setting.maxDuration, setting.profile.durationMs);
   return oneAfterAnother(random, 2, longest, (ms) => [{ ...duplicate, for: ms }]);
@@ -42,10 +47,12 @@ export function drawDuplicates(random: Random, setting: SeriesSetting): FaultSer
 /** Returns milliseconds: a multiple of one of the actors' timers, or of a short part of the run. */
 export function drawJitter(random: Random, setting: SeriesSetting, factors: Range): number {
   const { profile: { timers, durationMs }, maxDuration } = setting;
+  // Several delays must fit into one run.
   const longest = Math.ceil(durationMs / 8);
   // Even a short run can reach the shortest timer.
   const limit = Math.max(longest, Math.min(...timers, durationMs / 2));
   const short = timers.filter((ms) => ms <= limit);
+  // One draw in ten ignores the timers, for a deadline that the run without faults did not show.
   const scale = short.length > 0 && random.next() < 0.9
     ? pick(random, short)
     : logUniform(random, Math.ceil(longest / 16), longest);
@@ -61,7 +68,10 @@ function drawWithin(random: Random, [least, greatest]: Range): number {
   return least + (greatest - least) * random.next();
 }
 
-/** Returns jitter or loss on all links, or both. The jitter makes some of the timers expire. */
+/**
+ * Returns jitter or loss on all links, or both. With up to one timer of jitter in each direction,
+ * only some round trips time out. With a loss of 5 to 20%, most of them still succeed.
+ */
 function drawNoise(random: Random, setting: SeriesSetting): FaultAction[] {
   const { profile, targets, maxDuration } = setting;
   const jitter = drawJitter(random, setting, [0.3, 1]);
@@ -83,6 +93,7 @@ function drawSlowLinks(random: Random, setting: SeriesSetting): FaultSeries[] {
   const links = threads * (threads - 1) / 2;
   const most = countDensestSeries(profile);
   const wanted = links * drawWithin(random, SLOW_FRACTION);
+  // Each series gets about four turns or more, so that the slow links change during the run.
   const length = Math.ceil(Math.min(wanted, most / 4));
   const jitter = drawJitter(random, setting, [1, 2]);
   const turns = Math.ceil(most / length);
@@ -120,7 +131,12 @@ export function oneAfterAnother(
   };
 }
 
-/** Returns a series in which one partition follows another, each between two random sides. */
+/**
+ * Returns a series in which one partition follows another, each between two random sides. A
+ * partition cuts many links, so there are a quarter as many as other faults. The network stays
+ * whole for a fifth of the turns, so that it can recover. One partition in four isolates a thread.
+ * In the others, each actor joins that thread's side with a chance of 40%, for sides of any size.
+ */
 export function drawPartitions(random: Random, setting: SeriesSetting): FaultSeries | undefined {
   const { profile, targets, maxDuration } = setting;
   const actors = targets.get("partition");
