@@ -3,6 +3,7 @@
 import { printable } from "../util/text.ts";
 import { formatBytes, formatCount, formatDuration } from "../util/units.ts";
 import type { ActorRow, ProgramInfo, ThreadRow } from "./protocol.ts";
+import { attempt } from "../util/attempt.ts";
 
 const EXACT = new Intl.NumberFormat("en");
 /** The slowest method of an actor is mentioned in its row if a call took at least this long. */
@@ -118,12 +119,8 @@ export function describeAccess(info: ProgramInfo, faults: string): string {
 /** Decodes the file URLs in a stack trace, and removes the program's folder from its paths. */
 export function shortenPaths(trace: string, folder: string): string {
   const stack = trace.replace(/file:\/\/\S+/g, (url) => {
-    try {
-      return decodeURIComponent(url);
-    } catch {
-      // An error's message can contain any text.
-      return url;
-    }
+    // An error's message can contain any text.
+    return attempt(() => decodeURIComponent(url)) ?? url;
   });
   const path = folder.replaceAll("\\", "/").replace(/^\/|\/$/g, "");
   return path === "" ? stack : stack.replaceAll(`file:///${path}/`, "").replaceAll(`/${path}/`, "");

@@ -2,6 +2,7 @@
 
 import { foldOwnFrames } from "../runtime/core/stack_frames.ts";
 import { isError } from "../util/is_error.ts";
+import { attempt } from "../util/attempt.ts";
 
 /** Longer strings are truncated. */
 const MAX_STRING_LENGTH = 8_000;
@@ -37,12 +38,8 @@ export function toPlainData(data: object): Record<string, unknown> {
       fields.slice(0, budget).map(([key, item]) => [key, copy(item, depth + 1)]),
     );
   };
-  try {
-    return copy({ ...data }, 0) as Record<string, unknown>;
-  } catch {
-    // Reading the data ran a getter or proxy trap that threw, so return a placeholder.
-    return { unreadable: true };
-  }
+  // Reading the data can run a getter or a proxy trap that throws.
+  return attempt(() => copy({ ...data }, 0) as Record<string, unknown>) ?? { unreadable: true };
 }
 
 /** Only the standard fields, because other properties may contain private message data. */

@@ -11,6 +11,7 @@ import type { LiveRegion, PromptLine } from "../terminal/live_region.ts";
 import { CONSOLE_COMMANDS } from "./commands/console_commands.ts";
 import { quoteWord, splitLine } from "./run_line.ts";
 import type { ArgumentKind, ConsoleCommand } from "./session.ts";
+import { attempt } from "../../actors/util/attempt.ts";
 
 interface LineEditorEvents {
   line(line: string): void;
@@ -356,11 +357,8 @@ export class CommandHistory {
     const text = line.trim();
     if (text === "" || text.length > MAX_HISTORY_LINE_LENGTH || text === this.#lines.at(-1)) return;
     this.#lines.push(text);
-    try {
-      appendFileSync(this.#path, `${text}\n`, { mode: 0o600 });
-    } catch {
-      // The disk is full or the home folder is not writable. The line stays in memory.
-    }
+    // If the disk is full or the home folder is not writable, the line stays in memory.
+    attempt(() => appendFileSync(this.#path, `${text}\n`, { mode: 0o600 }));
   }
 
   /** Also trims the file if it has grown too long. Returns no lines on an error. */

@@ -16,6 +16,7 @@ import { type CrashOptions, type DiskFormat, DiskModel } from "./disk_model.ts";
 import { Draws } from "../draws.ts";
 import { checkedFormat, diskFailure, type DiskRules, mergeDiskRules } from "./disk_rules.ts";
 import { type DiskUser, DiskView } from "./disk_view.ts";
+import { attempt } from "../../actors/util/attempt.ts";
 
 /** The `purpose` labels for `Draws.at`, which give an operation independent random decisions. */
 const LATENCY = 0;
@@ -150,11 +151,8 @@ export class SimulatedDisk {
     this.#lastCompletionAt = 0;
     const done = Math.floor(draws.at(0, UNFINISHED) * (unfinished.length + 1));
     for (const { work } of unfinished.slice(0, done)) {
-      try {
-        work();
-      } catch {
-        // Ignore the error. The failed operation has not changed the disk, and the crash proceeds.
-      }
+      // A failed operation has not changed the disk, and the crash proceeds.
+      attempt(work);
     }
     const report = new CrashReport();
     for (const { access, operation, path } of unfinished.slice(done)) {

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
 import process from "node:process";
 import { isPermitted } from "../core/permissions.ts";
+import { attempt } from "../../util/attempt.ts";
 
 export interface MachineLimits {
   /** A CPU quota can make this a fraction, such as 0.5. */
@@ -39,12 +40,8 @@ function readMemorySize(): number {
 }
 
 function readFile(path: string): string {
-  try {
-    return isPermitted({ name: "read", path }) ? readFileSync(path, "utf8") : "";
-  } catch {
-    // The file is missing or protected. Deno opens `/proc` and `/sys` only with `--allow-all`.
-    return "";
-  }
+  // The file may be missing or protected. Deno opens `/proc` and `/sys` only with `--allow-all`.
+  return attempt(() => isPermitted({ name: "read", path }) ? readFileSync(path, "utf8") : "") ?? "";
 }
 
 /**

@@ -7,6 +7,7 @@ import { timeOf } from "../../../actors/observer/time_of_day.ts";
 import { isError } from "../../../actors/util/is_error.ts";
 import { RepeatedEvents } from "../events/repeated_events.ts";
 import { openIfRotated } from "./log_rotation.ts";
+import { attempt } from "../../../actors/util/attempt.ts";
 
 const LOG_FORMAT_VERSION = 1;
 
@@ -81,11 +82,8 @@ class LogFile {
   }
 
   close(): void {
-    try {
-      closeSync(this.#file);
-    } catch {
-      // An error while closing is ignored, because the file is no longer used.
-    }
+    // An error while closing is ignored, because the file is no longer used.
+    attempt(() => closeSync(this.#file));
   }
 }
 

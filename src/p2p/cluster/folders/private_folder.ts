@@ -6,6 +6,7 @@ import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve, sep } from "node:path";
 import { PRIVATE_FOLDER } from "../../../actors/disk.ts";
 import { replaceFileSync } from "../../../actors/runtime/threads/disk/replace_file_sync.ts";
+import { attempt } from "../../../actors/util/attempt.ts";
 
 /** Returns the `.troupe` folder that contains `path`, or undefined if there is none. */
 export function privateFolderOf(path: string): string | undefined {
@@ -20,12 +21,8 @@ export function privateFolderOf(path: string): string | undefined {
 export function hideFromGit(path: string): void {
   const folder = privateFolderOf(path);
   if (folder === undefined) return;
-  try {
-    writeFileSync(join(folder, ".gitignore"), "*\n", { flag: "wx" });
-  } catch {
-    // Ignore the error, because the `.gitignore` is optional. It already exists or cannot be
-    // written.
-  }
+  // The `.gitignore` is optional. It may already exist, or the folder may be read-only.
+  attempt(() => writeFileSync(join(folder, ".gitignore"), "*\n", { flag: "wx" }));
 }
 
 /** Atomically replaces `file` with `value` as JSON. Only the current user can read the file. */

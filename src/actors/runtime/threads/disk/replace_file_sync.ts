@@ -2,6 +2,7 @@
 // works on their `Disk`.
 
 import { renameSync, rmSync, type WriteFileOptions, writeFileSync } from "node:fs";
+import { attempt } from "../../../util/attempt.ts";
 
 /**
  * Writes `content` to the file `temporary`, and then renames that file to `path`, so that a reader
@@ -20,12 +21,9 @@ export function replaceFileSync(
     writeFileSync(temporary, content, options);
     renameSync(temporary, path);
   } catch (error) {
-    try {
-      rmSync(temporary, { force: true });
-    } catch {
-      // Ignore a failure to remove the temporary file. The original error, which is rethrown below,
-      // is more useful.
-    }
+    // Ignore a failure to remove the temporary file. The original error, which is rethrown below,
+    // is more useful.
+    attempt(() => rmSync(temporary, { force: true }));
     throw error;
   }
 }

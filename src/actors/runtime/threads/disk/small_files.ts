@@ -10,6 +10,7 @@ import {
 } from "./disk_file.ts";
 import { statSync, toStat } from "./fs_adapters.ts";
 import { renameExclusive } from "./rename.ts";
+import { attempt } from "../../../util/attempt.ts";
 
 /** The time after which a batch operation stops, so that a slow disk does not delay heartbeats. */
 const BATCH_MS = 4;
@@ -75,13 +76,9 @@ export function writeManySync(
 ): (FileStat | undefined)[] {
   const exactModes = new Set<number>();
   return mapWithinTimeBudget(files, (file) => {
-    try {
-      return writeNewSync(file.path, temporary, file.bytes, file, exactModes);
-    } catch {
-      // Return `undefined` for a file that cannot be written. The caller then writes that file
-      // individually, which reports the actual error.
-      return undefined;
-    }
+    // Return `undefined` for a file that cannot be written. The caller then writes that file
+    // individually, which reports the actual error.
+    return attempt(() => writeNewSync(file.path, temporary, file.bytes, file, exactModes));
   });
 }
 
