@@ -11,7 +11,7 @@ test("an error code is explained by the doc comment of its class", () => {
 });
 
 test("a shared code is explained for each of its classes", () => {
-  assert.match(explanation("stalled"), /^StalledError: .*\n {2}HolderStalledError: /);
+  assert.match(explanation("stalled"), /^HolderStalledError: .*\n {2}StalledError: /);
 });
 
 test("a class whose code varies contributes the codes that it lists", () => {
