@@ -1,6 +1,6 @@
 // Notices the errors with which actors crash in a search. A simulation prints no crash reports.
 
-import type { ExitReason, SystemEvent } from "../../actors/mod.ts";
+import { type ExitReason, Refusal, type SystemEvent } from "../../actors/mod.ts";
 import { isUserLocation, listLocations } from "../../actors/runtime/core/stack_frames.ts";
 import { stemsFromUnavailability } from "../nemesis/failure_classifier.ts";
 import type { Nemesis } from "../nemesis/nemesis.ts";
@@ -20,6 +20,8 @@ export function findCrash(event: SystemEvent, nemesis: Nemesis | undefined): Cra
   if (event.kind !== "actor.crashed" && event.kind !== "actor.exited") return undefined;
   const reason = event.data["reason"] as ExitReason;
   if (reason.kind !== "error") return undefined;
+  // A cancelled start is no crash. A replica that loses its lease cancels the starts of its keys.
+  if (event.data["declined"] && !(reason.error instanceof Refusal)) return undefined;
   if (nemesis?.isDisturbed && stemsFromUnavailability(reason.error)) return undefined;
   return { name: event.name ?? String(event.actor), error: reason.error };
 }

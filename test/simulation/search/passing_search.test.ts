@@ -28,6 +28,18 @@ describe("everySeed() without a failing seed", () => {
     assert.deepEqual(more, []);
   });
 
+  it("does not count a cancelled start as a crash", async () => {
+    const cancelStart = async (world) => {
+      const cancellation = new AbortController();
+      const slow = actor((ctx) => ctx.sleep(1_000).then(() => ({})));
+      const spawn = world.system.spawn(slow, undefined, { signal: cancellation.signal });
+      cancellation.abort();
+      await assert.rejects(spawn);
+    };
+    assert.deepEqual(await warningsIn(() => everySeed(1, cancelStart)), []);
+    await everySeed(1, cancelStart, { failOnError: true });
+  });
+
   it("fails if a fault targets a name that no seed had", async () => {
     const search = (inject) =>
       everySeed(3, async (world) => {
