@@ -139,11 +139,15 @@ export class LocalStart<T> {
     }
   }
 
-  #openWhenSettled(init: Promise<unknown>): Promise<T> {
-    return this.#limit.race(init).then(
-      (result) => this.#open(result),
-      (error) => this.#fail(error),
-    );
+  /** On Bun, the stack of an error follows only `await`, and not `then()`. */
+  async #openWhenSettled(init: Promise<unknown>): Promise<T> {
+    let result: unknown;
+    try {
+      result = await this.#limit.race(init);
+    } catch (error) {
+      return await this.#fail(error);
+    }
+    return this.#open(result);
   }
 
   #open(result: unknown): T | Promise<T> {
