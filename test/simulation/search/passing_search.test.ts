@@ -31,10 +31,13 @@ describe("everySeed() without a failing seed", () => {
   it("does not count a cancelled start as a crash", async () => {
     const cancelStart = async (world) => {
       const cancellation = new AbortController();
-      const slow = actor((ctx) => ctx.sleep(1_000).then(() => ({})));
-      const spawn = world.system.spawn(slow, undefined, { signal: cancellation.signal });
-      cancellation.abort();
-      await assert.rejects(spawn);
+      const slow = actor(async (ctx) => {
+        await ctx.sleep(10);
+        cancellation.abort();
+        await ctx.sleep(1_000);
+        return {};
+      });
+      await assert.rejects(world.spawn(slow, undefined, { signal: cancellation.signal }));
     };
     assert.deepEqual(await warningsIn(() => everySeed(1, cancelStart)), []);
     await everySeed(1, cancelStart, { failOnError: true });
