@@ -37,7 +37,7 @@ describe("everySeed() without a failing seed", () => {
         await ctx.sleep(1_000);
         return {};
       });
-      await assert.rejects(world.spawn(slow, undefined, { signal: cancellation.signal }));
+      await assert.rejects(world.system.spawn(slow, undefined, { signal: cancellation.signal }));
     };
     assert.deepEqual(await warningsIn(() => everySeed(1, cancelStart)), []);
     await everySeed(1, cancelStart, { failOnError: true });
