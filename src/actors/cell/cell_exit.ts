@@ -197,9 +197,7 @@ export class CellExit {
       request.cancel(new Error("the actor exited"), host.clock.now());
     }
     const senders = cell.inbox.close();
-    for (let message = cell.inbox.take(); message !== undefined; message = cell.inbox.take()) {
-      if (message instanceof Request) this.refuse(message);
-    }
+    this.#refuseQueued();
     for (const tell of this.#takeLateTells()) this.refuse(tell);
     termination.rejectSenders(cell.id, senders, reason);
     termination.finish(cell, reason);
@@ -250,6 +248,28 @@ export class CellExit {
     for (const tell of this.#takeLateTells()) out.receivedTells.passOn(tell, cell);
   }
 
+  /** Empties the mailbox. Each crash hands on all tells by name, so they leave in runs. */
+  #refuseQueued(): void {
+    const { inbox } = this.#cell;
+    let run: Request[] = [];
+    while (inbox.size > 0) {
+      const message = inbox.take();
+      if (!(message instanceof Request)) continue;
+      if (this.#isForSuccessor(message)) {
+        run.push(message);
+        continue;
+      }
+      if (run.length > 0) this.#ownReplies.passOnAll(run);
+      run = [];
+      this.refuse(message);
+    }
+    if (run.length > 0) this.#ownReplies.passOnAll(run);
+  }
+
+  #isForSuccessor(request: Request): boolean {
+    return request.tell?.name !== undefined && !this.#cell.discardsTells;
+  }
+
   #takeLateTells(): Request[] {
     return this.replies?.takeLateTells() ?? [];
   }
@@ -296,10 +316,8 @@ export class CellExit {
     if (request.replyTo !== undefined) {
       return this.#refuseAsk(request, this.reason ?? { kind: "shutdown" }, "no");
     }
-    if (!request.isByName || this.#cell.discardsTells) {
-      return this.#node.out.receivedTells.drop(request, "stopped");
-    }
-    this.#ownReplies.passOn(request);
+    if (this.#isForSuccessor(request)) this.#ownReplies.passOn(request);
+    else this.#node.out.receivedTells.drop(request, "stopped");
   }
 
   #refuseAsk(request: Request, reason: ExitReason, delivered: Delivered): void {

@@ -56,15 +56,22 @@ export class ExitReplies {
 
   /** Lets a tell by name go to the name's next owner, after the actor's names are released. */
   passOn(tell: Request): void {
-    const { out: { receivedTells }, termination } = this.#node;
+    const { receivedTells } = this.#node.out;
     const cell = this.#cell;
-    if (cell.state === "dead") {
-      termination.afterRelease(cell, () => receivedTells.passOn(tell, cell));
-    } else if (tell.isHeld && !cell.isStopped) {
+    if (cell.state === "dead") this.passOnAll([tell]);
+    else if (tell.isHeld && !cell.isStopped) {
       // A proxy whose target is gone can outlast the start of its successor.
       receivedTells.passOn(tell, cell);
     } else if (this.#tells.length < MAX_HELD_CREDITS) this.#tells.push(tell);
     else receivedTells.drop(tell, "overrun");
+  }
+
+  /** Like {@linkcode passOn}, for tells that were next to each other in a dead actor's mailbox. */
+  passOnAll(tells: readonly Request[]): void {
+    const { out: { receivedTells }, termination } = this.#node;
+    termination.afterRelease(this.#cell, () => {
+      for (const tell of tells) receivedTells.passOn(tell, this.#cell);
+    });
   }
 
   /** Removes and returns the tells that arrived while the actor was stopping. */

@@ -3,10 +3,11 @@
 // Each name has one line. When the last lookup of a line ends, all of its calls leave in one
 // synchronous step, in the order in which they were first made, and each in its own async context.
 
-import type { AsyncContext } from "../cell/async_context.ts";
+import { type AsyncContext, leaveScope } from "../cell/async_context.ts";
 import type { TellOrigin } from "../cell/cell_node.ts";
 import { costOf, MAX_HELD_CREDITS } from "../cell/credits.ts";
 import type { Abortable } from "../cell/lifetime.ts";
+import { Request } from "../cell/request.ts";
 import { LedgerState } from "../cell/tell_ledger.ts";
 import type { TellEnvelope } from "../codec/envelope.ts";
 import { NO_BUFFERS } from "../codec/transfer.ts";
@@ -24,17 +25,24 @@ import { waitWithin } from "../refs/wait_within.ts";
 import type { MessagesOut } from "./messages_out.ts";
 import type { NodeBase } from "./node_base.ts";
 
-interface WaitingCall {
+/** A call that has never had a receiver, or an ask that has come back. */
+interface UnsentCall {
   /** The call's position among the calls that its thread has made to names. */
   readonly sequence: number;
   readonly context: AsyncContext;
   readonly method: string;
   /** The credits that count toward the limit of the line. Asks have a limit of their own. */
   readonly cost: number;
-  /** Set for a tell that has come back. */
-  readonly envelope?: TellEnvelope;
   send(owner: ActorId, hasWaited: boolean): void;
 }
+
+/** Each crash returns all tells in a mailbox, so a returned tell needs no closure. */
+interface ReturnedTell extends Omit<UnsentCall, "send"> {
+  readonly envelope: TellEnvelope;
+  readonly transfer: readonly ArrayBuffer[];
+}
+
+type WaitingCall = UnsentCall | ReturnedTell;
 
 /** Where the calls of a batch come from. */
 interface Source {
@@ -81,6 +89,7 @@ export class WaitingCalls {
   readonly #closing: Abortable;
   readonly #lines = new Map<string, Line>();
   readonly #tellsBySender = new Map<ActorId | undefined, Set<Batch>>();
+  #lastReturned: Source & { readonly sender: Sender | undefined } | undefined;
 
   /** @param closing aborted when the node closes */
   constructor(base: NodeBase, out: Pick<MessagesOut, "tell" | "postTell">, closing: Abortable) {
@@ -181,22 +190,31 @@ export class WaitingCalls {
       return base.deadLetter(to, method, why, { isOwed: tell.hasWaited, indirect: tell.indirect });
     }
     const envelope = copyForSuccessor(tell, state === LedgerState.exited);
-    const send = (owner: ActorId, hasWaited: boolean): void => {
-      envelope.to = owner;
-      if (hasWaited) envelope.hasWaited = true;
-      this.#out.postTell(envelope, transfer, undefined);
-    };
     // The sending actor may have exited. In a simulation, time advances for a call of the test.
     const sender = from === undefined ? base.outside : undefined;
-    const source = { lane: `${why} ${to} ${from === undefined}`, previous: to, meantFor: to, why };
-    this.#enqueue(name, source, sender, {
-      sequence: sequence!,
-      context,
-      method,
-      cost,
-      envelope,
-      send,
-    });
+    const returned = { sequence: sequence!, context, method, cost, envelope, transfer };
+    this.#enqueue(name, this.#sourceOfReturned(to, why, sender), sender, returned);
+  }
+
+  /** Reuses the previous result if it fits, because a new lane would have to be hashed. */
+  #sourceOfReturned(to: ActorId, why: string, sender: Sender | undefined): Source {
+    const last = this.#lastReturned;
+    if (last?.previous === to && last.why === why && last.sender === sender) return last;
+    const lane = `${why} ${to} ${sender !== undefined}`;
+    this.#lastReturned = { lane, previous: to, meantFor: to, why, sender };
+    return this.#lastReturned;
+  }
+
+  #resend({ envelope, transfer, context }: ReturnedTell, owner: ActorId, hasWaited: boolean): void {
+    const { id, cells, host } = this.#base;
+    envelope.to = owner;
+    if (hasWaited) envelope.hasWaited = true;
+    const cell = cells.get(owner);
+    if (cell === undefined) {
+      return context.runInAsyncScope(() => this.#out.postTell(envelope, transfer, undefined));
+    }
+    host.onPosting?.(id, envelope, undefined);
+    cell.offer(Request.unpack(envelope, id, Infinity, context));
   }
 
   /**
@@ -227,7 +245,7 @@ export class WaitingCalls {
       const { why } = batch;
       return why === undefined
         ? []
-        : this.#close(batch).map((call) => ({ tell: call.envelope!, why }));
+        : this.#close(batch).map((call) => ({ tell: (call as ReturnedTell).envelope, why }));
     });
   }
 
@@ -312,7 +330,7 @@ export class WaitingCalls {
   /** Records the end of one wait. After the last one, sends the calls of `line`. */
   #advance(line: Line): void {
     if (--line.pending > 0) return;
-    const { names, shutdownSequence } = this.#base;
+    const { names, contexts, shutdownSequence } = this.#base;
     const { name, owner } = line;
     const leaving: { readonly call: WaitingCall; readonly batch: Batch }[] = [];
     const missing: Batch[] = [];
@@ -324,10 +342,14 @@ export class WaitingCalls {
     this.#lines.delete(name);
     // Calls do not come back in the order in which they were made.
     leaving.sort((a, b) => a.call.sequence - b.call.sequence);
-    for (const { call: { sequence, context, send }, batch } of leaving) {
-      const hasWaited = batch.awaitsRestart || batch.previous !== undefined;
-      context.runInAsyncScope(send, undefined, owner!, hasWaited && sequence < shutdownSequence);
-    }
+    leaveScope(contexts.scopes, () => {
+      for (const { call, batch } of leaving) {
+        const hasWaited = (batch.awaitsRestart || batch.previous !== undefined) &&
+          call.sequence < shutdownSequence;
+        if ("envelope" in call) this.#resend(call, owner!, hasWaited);
+        else call.context.runInAsyncScope(call.send, undefined, owner!, hasWaited);
+      }
+    });
     for (const batch of missing) this.#fail(batch);
   }
 
