@@ -121,7 +121,7 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
     for (const key of keys) assert.deepEqual(await first.settle(key), [key]);
   });
 
-  test("runs one statement at once, needs only INSERT, and never retries", async () => {
+  test("runs its statements at once, needs only INSERT, and never retries", async () => {
     await using service = await open();
     await using app = await start(service);
     const client = await begin(service);
@@ -138,10 +138,10 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
       return Promise.reject(conflict);
     };
     const failed = app.send({ query }, "failed");
-    assert.equal(calls.length, 1);
+    assert.equal(calls.length, 2);
     await assert.rejects(failed, (error) => error === conflict);
     const shapes = calls.map(([text, values]) => [text.match(/[$?]\d*/g), values.length]);
-    assert.deepEqual(shapes, [[["$1"], 1]]);
+    assert.deepEqual(shapes, [[["$1"], 1], [["$1"], 1]]);
     assert.deepEqual(await app.settle(), ["first", "ORM", "not awaited"]);
   });
 
@@ -225,11 +225,20 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
     await Promise.all([app.send(through(client), "first"), app.send(through(client), "second")]);
     await client.query("COMMIT");
     await assert.rejects(app.send(through(client), "after the commit"), outside);
-    await client.query("BEGIN");
-    const late = assert.rejects(app.send(through(client), "not awaited"), outside);
-    await client.query("ROLLBACK");
-    await late;
     assert.deepEqual(await app.settle(), ["first", "second"]);
+  });
+
+  test("an unawaited send through a query function ends with its transaction", async () => {
+    await using service = await open();
+    await using app = await start(service);
+    await app.of().ask.list();
+    const client = await service.connect();
+    const query = (text: string, values: string[]) => client.query(text, values);
+    for (const end of ["ROLLBACK", "COMMIT"]) {
+      await client.query("BEGIN");
+      await Promise.all([app.send({ query }, end), client.query(end)]);
+    }
+    assert.deepEqual(await app.settle(), ["COMMIT"]);
   });
 
   test("an ORM's error that quotes the statement reaches the caller unchanged", async () => {
