@@ -6,10 +6,11 @@ import { listMutants } from "./mutation/mutants.mjs";
 import { listTestGroups, PARTS } from "./mutation/parts.mjs";
 import { Sandbox } from "./mutation/sandbox.mjs";
 
-const USAGE = `Usage: npm run test:mutation -- FIRST[-LAST] [PART... | --since COMMIT]
+const USAGE = `Usage: npm run test:mutation -- FIRST[-LAST] [PART... | --since COMMIT [PATH...]]
 
 Tests the mutants with the given numbers in each part, such as 1-20.
-With --since, the only part consists of the source lines that have changed since that commit.
+With --since, the only part consists of the source lines that have changed since that commit,
+in the given files and folders (default: all).
 Parts: ${Object.keys(PARTS).join(", ")} (default: all)`;
 
 const VERDICTS = {
@@ -51,8 +52,8 @@ console.log(`${detected} of ${total} mutants detected`);
 /** Returns the name and targets of each part, or undefined if a name is unknown. @param {string[]} names */
 function selectParts(names) {
   if (names.length === 0) return Object.entries(PARTS);
-  if (names.length === 2 && names[0] === "--since") {
-    return [["changes", listChangedTargets(names[1])]];
+  if (names.length >= 2 && names[0] === "--since") {
+    return [["changes", listChangedTargets(names[1], names.slice(2))]];
   }
   if (names.some((name) => !Object.hasOwn(PARTS, name))) return undefined;
   return names.map((name) => [name, PARTS[name]]);

@@ -10,12 +10,15 @@ import { UNIT_TESTS } from "./parts.mjs";
  * file. Its related tests mirror its folder, or have changed too and test the same part of `src/`.
  *
  * @param {string} commit
+ * @param {readonly string[]} prefixes the beginnings of the source paths to include, or none for all
  * @returns {import("./parts.mjs").Target[]}
  */
-export function listChangedTargets(commit) {
+export function listChangedTargets(commit, prefixes) {
   const changed = diff(commit, "--name-only", "--diff-filter=d").split("\n");
   const tests = new Map(UNIT_TESTS.map((path) => [path, readFileSync(join(root, path), "utf8")]));
-  return changed.filter((path) => /^src\/.*\.ts$/.test(path)).map((source) => {
+  const sources = changed.filter((path) => /^src\/.*\.ts$/.test(path))
+    .filter((path) => prefixes.length === 0 || prefixes.some((prefix) => path.startsWith(prefix)));
+  return sources.map((source) => {
     const mirror = posix.dirname(source).replace("src", "test");
     const part = mirror.split("/", 2).join("/");
     return {
