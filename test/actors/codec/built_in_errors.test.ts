@@ -32,7 +32,15 @@ class Declined extends Error {
   }
 }
 class Expired extends DOMException {}
-reviveError({ Declined, Expired });
+class Wrapper extends Error {
+  static created = 0;
+
+  get wrapped(): Wrapper {
+    Wrapper.created++;
+    return new Wrapper("failed", { cause: this });
+  }
+}
+reviveError({ Declined, Expired, Wrapper });
 
 const codec = new MessageCodec(cborg, taglib);
 const COPIES = {
@@ -55,6 +63,18 @@ for (const [way, copyOf] of Object.entries(COPIES)) {
         assert.equal(copy.constructor, type);
         assert.deepEqual([copy.name, copy.message, copy.code], ["TimeoutError", "too late", 23]);
       }
+    });
+
+    it("the message of a DOMException can be changed", () => {
+      const copy = copyOf(AbortSignal.abort().reason);
+      copy.message = "while saving";
+      assert.equal(copyOf(copy).message, "while saving");
+    });
+
+    it("a getter that creates further errors is not followed", () => {
+      Wrapper.created = 0;
+      assert.ok(copyOf(new Wrapper()).wrapped instanceof Wrapper);
+      assert.ok(Wrapper.created < 10, `${Wrapper.created} errors`);
     });
 
     it("a registered class keeps the values of getters that read private fields", () => {
