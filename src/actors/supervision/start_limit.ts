@@ -47,9 +47,14 @@ export class StartLimit {
 
   #startTimers({ type, shutdown }: CompleteSpec): void {
     this.#passOn(false);
-    this.#after(toShutdownMs(shutdown), () => this.#abort());
+    const { backlogs } = this.#supervisor.node.termination;
+    this.#after(toShutdownMs(shutdown), () => {
+      // A shutdown also waits for queued tells, and only the child's thread knows whether it has any.
+      const mayOweTells = backlogs.hasBegun && type === "worker" && shutdown !== "brutal_kill";
+      if (!mayOweTells || !this.#passOn(true)) this.#abort();
+    });
     // The rest of a shutdown's timeout is reserved for cleanups.
-    this.#after(this.#supervisor.node.termination.backlogs.leftMs, () => {
+    this.#after(backlogs.leftMs, () => {
       // Cancelling a supervisor would keep it from stopping the children that it has started.
       if (type === "worker" || !this.#passOn(true)) this.#abort();
     });
@@ -67,7 +72,7 @@ export class StartLimit {
     return this.#isRunning(newest) ? undefined : newest;
   }
 
-  /** Makes the starting child limit its own starts. Returns false if it has no actor yet. */
+  /** Calls `limitStarts()` in the starting child's thread. Returns false if it has no actor yet. */
   #passOn(isDue: boolean): boolean {
     const to = this.#findStartingActor();
     if (to === undefined) return false;

@@ -57,6 +57,16 @@ for (const placement of ["local", "thread"]) {
       assert.deepEqual(t.list("supervisor.gave_up").map(({ why }) => why), ["max_restarts"]);
     });
 
+    it("queued tells outlive a nested supervisor that they take to maxRestarts", async () => {
+      const backoff = { ...BACKOFF, maxRestarts: 1 };
+      await using t = await start(0, (saver) => {
+        const nested = supervisor({}, [named("saver", saver, { backoff })]);
+        return supervisor({}, [named("nested", nested, { placement })]);
+      });
+      await t.save([...range(-10, 0), 7]);
+      assert.deepEqual(t.saved, [7]);
+    });
+
     it("queued tells escalate to the backoff of a nested supervisor", async () => {
       await using t = await start(2_500, (saver) => {
         const nested = supervisor({}, [named("saver", saver)]);
@@ -65,6 +75,15 @@ for (const placement of ["local", "thread"]) {
       });
       await t.save(range(0, 20));
       assert.deepEqual(t.saved, range(4, 20));
+    });
+
+    it("queued tells do not use up the intensity of the supervisor with the backoff", async () => {
+      await using t = await start(0, (saver) => {
+        const nested = supervisor({}, [named("saver", saver)]);
+        return supervisor({ backoff: BACKOFF }, [named("nested", nested, { placement })]);
+      });
+      await t.save([...range(-10, 0), 7]);
+      assert.deepEqual(t.saved, [7]);
     });
 
     it("queued tells escalate to a backoff that is two levels above", async () => {
@@ -84,6 +103,7 @@ describe("a burst of bad tells does not make a nested supervisor give up", () =>
     const [title, options] of [
       ["if no backoff is above it", {}],
       ["if it would not be restarted", { backoff: BACKOFF, restart: "transient" }],
+      ["if the backoff above it has a limit", { backoff: { ...BACKOFF, maxRestarts: 1 } }],
     ]
   ) {
     it(title, async () => {
@@ -95,6 +115,15 @@ describe("a burst of bad tells does not make a nested supervisor give up", () =>
       assert.deepEqual([t.saved, t.list("supervisor.gave_up")], [[7], []]);
     });
   }
+
+  it("if the child has its own backoff", async () => {
+    await using t = await start(0, (saver) => {
+      const nested = supervisor({}, [named("saver", saver, { backoff: BACKOFF })]);
+      return supervisor({ backoff: BACKOFF }, [named("nested", nested)]);
+    });
+    await t.save(BURST);
+    assert.deepEqual([t.saved, t.list("supervisor.gave_up")], [[7], []]);
+  });
 
   it("if the child would not return after the backoff", async () => {
     await using t = await start(0, (start) => {

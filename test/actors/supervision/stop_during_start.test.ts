@@ -77,6 +77,14 @@ for (const placement of ["local", "thread"]) {
       assert.deepEqual(t.cleaned, ["a shutdown"]);
     });
 
+    it("waits longer than the child's shutdown time if the child has queued tells", async () => {
+      await using t = await start(7_000, flat());
+      await t.crash("consumer");
+      t.world.registry.via("consumer").tell.handle(1);
+      await t.shutDown();
+      assert.deepEqual([t.handled, t.cleaned], [[1], ["a shutdown"]]);
+    });
+
     for (const [title, tree, name] of [["child", flat, "consumer"], ["tree", nested, "outer"]]) {
       it(`lets a ${title} that starts in time handle its tells`, async () => {
         await using t = await start(2_000, tree());
