@@ -45,7 +45,7 @@ export class Machines implements Disposable {
 
   async start(
     machine: string,
-    options: Pick<SystemOptions, "root" | "threads">,
+    options: Pick<SystemOptions, "root" | "threads" | "onCrash">,
     share: Shared = NOTHING_SHARED,
   ): Promise<Machine> {
     const world = new SimulatedWorld({ seed: `${machine} ${++this.#starts}` }, false, this.#time);
