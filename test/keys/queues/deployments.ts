@@ -29,6 +29,17 @@ export function testDeployments(where) {
     assert.deepEqual(await app.runsAfter(15_000), [0, 1, 2]);
   });
 
+  it("frees the slot of an unused offer when the queue is restarted", async () => {
+    await using app = await open(where, { concurrency: 1 }, { startMs: 200 });
+    await app.ask.start({ name: "next", delay: 1_000 });
+    // On SQLite, the queue has then offered the job, but its key is still starting.
+    await app.world.advance(1_100);
+    const root = app.world.registry.via("troupe.root").with({ timeout: MINUTE }).ask;
+    for (const id of ["mailer", "mail"]) await root.terminateChild(id);
+    for (const id of ["mail", "mailer"]) await root.restartChild(id);
+    assert.deepEqual(await app.runsAfter(3_000), ["next"]);
+  });
+
   for (const concurrency of [Infinity, 2]) {
     it(`applies a new cost to waiting jobs with a concurrency of ${concurrency}`, async () => {
       const options = { cost: undefined, concurrency };
