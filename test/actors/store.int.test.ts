@@ -136,6 +136,17 @@ test("a write removes what a killed process has left, and keeps the folder's oth
   assert.deepEqual((await readdir(temp.path)).sort(), ["lock", "notes.json"]);
 });
 
+test("a folder contains only its stores as soon as their writer has stopped", async () => {
+  await using temp = await tempDir();
+  await using system = await createSystem();
+  const writer = await system.spawn(notes, join(temp.path, "notes.json"), {
+    startTimeout: Infinity,
+  });
+  await writer.with({ timeout: Infinity }).ask.add("one");
+  await system.stop(writer);
+  assert.deepEqual(readdirSync(temp.path), ["notes.json"]);
+});
+
 test("stores in many folders keep few files open, and their deletion empties the folders", async () => {
   await using temp = await tempDir();
   await using system = await createSystem();
