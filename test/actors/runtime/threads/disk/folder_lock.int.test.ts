@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readdirSync, readFileSync, statSync, symlinkSync, utimesSync } from "node:fs";
+import {
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+} from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
@@ -33,6 +41,16 @@ test("a lock survives its renewal, and a refused attempt of its own process", as
   await eventually("the lock to be renewed", () => renewedAt() !== first);
   assert.throws(() => lockRun(join(dir.path, "real")), { code: "invalid_option" });
   await using other = await lockInOtherProcess(join(dir.path, "real"));
+  assert.match(other.outcome, new RegExp(`process ${process.pid} holds`));
+});
+
+test("a process keeps its folder after it has read its lock file", {
+  skip: process.platform !== "linux" && "only Linux lists the open files of a process",
+}, async () => {
+  await using dir = await tempDir();
+  using _lock = lockRun(dir.path);
+  readFileSync(join(dir.path, "lock"));
+  await using other = await lockInOtherProcess(dir.path);
   assert.match(other.outcome, new RegExp(`process ${process.pid} holds`));
 });
 
@@ -121,5 +139,15 @@ test("a suspended owner of 0.13.0 keeps its lock, unless its process ID was reus
   await writeLock(start!);
   assert.throws(() => lockRun(dir.path), { code: "invalid_option" });
   await writeLock(`${start}1`);
+  using _lock = lockRun(dir.path);
+});
+
+test("the lock of a killed 0.13.0 on this machine is taken without a wait", {
+  skip: process.platform !== "linux" && "only Linux tells when a process was started",
+}, async (t) => {
+  await using dir = await tempDir();
+  const namespace = `${hostname()} ${readlinkSync("/proc/self/ns/pid")}`;
+  await dir.write("lock", `${process.ppid}\n${namespace}\n-1\n`);
+  t.mock.method(Atomics, "wait", () => assert.fail("The thread was blocked."));
   using _lock = lockRun(dir.path);
 });
