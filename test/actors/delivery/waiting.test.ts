@@ -140,3 +140,25 @@ describe("the tells to a singleton", () => {
     assert.deepEqual([t.lines, t.deadLetters], [[0, 1, 2], []]);
   });
 });
+
+it("an actor's exit waits for its tell, also behind another actor's lookup", async () => {
+  await using world = await simulate();
+  const lines = [];
+  const sender = actor((ctx) => ({
+    report: (line) => ctx.registry.via("log").tell.add(line),
+    reportAndStop(line) {
+      this.report(line);
+      ctx.stop();
+    },
+  }));
+  const [first, second] = [await world.system.spawn(sender), await world.system.spawn(sender)];
+  const log = actor((ctx) => {
+    ctx.monitor(second, () => void lines.push("exit"));
+    return { add: (line) => void lines.push(line) };
+  });
+  await world.spawn(log, undefined, { name: "log" });
+  first.tell.report("first");
+  second.tell.reportAndStop("second");
+  await world.advance(1_000);
+  assert.deepEqual(lines, ["first", "second", "exit"]);
+});
