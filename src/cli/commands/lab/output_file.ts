@@ -1,8 +1,9 @@
 // Checks the file that `--out` names, before a command does its work.
 
-import { existsSync, statSync } from "node:fs";
+import { createReadStream, existsSync, statSync } from "node:fs";
 import { access, constants } from "node:fs/promises";
 import { dirname } from "node:path";
+import { text } from "node:stream/consumers";
 import { errorText, UsageError } from "../../errors.ts";
 
 /**
@@ -33,6 +34,9 @@ export async function checkPageFile(path: string, content: string): Promise<void
   await checkWritable(path, content);
   const existing = statSync(path, { throwIfNoEntry: false });
   if (/\.html?$/i.test(path) || !existing?.isFile() || existing.size === 0) return;
+  // An earlier page may have any name.
+  const beginning = await text(createReadStream(path, { end: 99 })).catch(() => "");
+  if (/^\s*<!doctype html/i.test(beginning)) return;
   throw new UsageError(`Cannot write the ${content}: ${path} exists, and is not an .html file`, {
     hint: "Choose a name that ends in .html with --out, or delete the file first.",
   });

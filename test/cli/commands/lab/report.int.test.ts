@@ -185,6 +185,15 @@ test("troupe report and troupe play do not overwrite a file that is not a page",
   assert.equal(await readFile(join(dir.path, "scenario.yaml"), "utf8"), "scenario: mine\n");
 });
 
+test("troupe report replaces its earlier page, whatever its name", async () => {
+  await using dir = await tempDir();
+  await keep(dir.path);
+  for (const title of ["Monday", "Tuesday"]) {
+    await run(["report", "-o", "page", "--title", title], { cwd: dir.path });
+    assert.match(await readFile(join(dir.path, "page"), "utf8"), new RegExp(title));
+  }
+});
+
 test("troupe report latest says that a later fuzz found no failure", async () => {
   await using dir = await tempDir();
   await keep(dir.path);
