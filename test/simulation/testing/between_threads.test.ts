@@ -71,6 +71,20 @@ describe("BroadcastChannel in a simulation", () => {
     assert.deepEqual(heard, ["running hello 2024"]);
   });
 
+  it("can be kept for later worlds by a module that they share", async () => {
+    let kept: BroadcastChannel | undefined;
+    for (const message of ["first", "second"]) {
+      const heard = await inActor(async (ctx) => {
+        const heard: unknown[] = [];
+        new BroadcastChannel("kept").onmessage = ({ data }) => heard.push(data);
+        (kept ??= new BroadcastChannel("kept")).postMessage(message);
+        await ctx.sleep(10);
+        return heard;
+      });
+      assert.deepEqual(heard, [message]);
+    }
+  });
+
   it("exchanges messages with a channel of the test", async () => {
     await using world = await simulate({ seed: 1 });
     await inThread(world, () => {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import nodeCrypto from "node:crypto";
 import dgram from "node:dgram";
 import fs from "node:fs";
+import http from "node:http";
 import { join } from "node:path";
 import process from "node:process";
 import { DatabaseSync } from "node:sqlite";
@@ -28,6 +29,9 @@ const INSTANT: Record<string, Use> = {
     zlib.gzipSync("a");
     nodeCrypto.pbkdf2Sync("a", "b", 1, 8, "sha256");
   },
+  "an HTTP response without a socket": () => {
+    new http.ServerResponse({ method: "GET", headers: {} } as http.IncomingMessage).end();
+  },
   "output": () => fs.writeSync(1, ""),
 };
 
@@ -40,6 +44,15 @@ const AWAITED: Record<string, Use> = {
   "a file handle from ctx.real()": async (path, ctx) => {
     const file = await ctx.real(() => fs.promises.open(path));
     await Promise.all([file.stat(), file.close()]);
+  },
+  "a file handle that writes a stream of the actor": async (path, ctx) => {
+    await using file = await promises.open(path, "w");
+    await file.writeFile(async function* () {
+      yield "a";
+      await ctx.sleep(5);
+      yield "b";
+    }());
+    assert.equal(await promises.readFile(path, "utf8"), "ab");
   },
   "mkdtempDisposable()": async (path) => {
     await using _folder = await promises.mkdtempDisposable(path);
@@ -95,7 +108,7 @@ for (const [name, use] of Object.entries(REPORTED)) {
     await inActor((ctx) => void use(fileURLToPath(import.meta.url), ctx));
     assert.match(
       warnings(),
-      /^A simulated actor .* at .*real_resources\.int\.test\.[jt]s:\d+, which/,
+      /^A simulated actor (?!uses async_hooks).* at .*real_resources\.int\.test\.[jt]s:\d+, which/,
     );
   });
 }

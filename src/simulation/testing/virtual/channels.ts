@@ -23,13 +23,13 @@ const simulated = new Map<Channel, {
   readonly exitListener: Disposable;
 }>();
 
-/** The world of each channel that an actor has opened and not closed, even after its thread's exit. */
-const worlds = new WeakMap<Channel, object>();
+/** The channels that an actor has opened and not closed, even after its thread's exit. */
+const openedByActors = new WeakSet<Channel>();
 
 const open: VirtualImplementation = ({ environment, real }) => {
   const channel = ENVIRONMENT.run(undefined, real) as Channel;
   channel.close();
-  worlds.set(channel, environment.world);
+  openedByActors.add(channel);
   if (environment.hasExited()) return channel;
   const exitListener = environment.onExit(() => simulated.delete(channel));
   simulated.set(channel, { environment, context: new AsyncResource("troupe"), exitListener });
@@ -38,7 +38,8 @@ const open: VirtualImplementation = ({ environment, real }) => {
 
 /** Sends a copy of `message` to the other simulated channels with the name of `sender`. */
 function deliver(sender: Channel, message: unknown): void {
-  const world = worlds.get(sender);
+  // A module that worlds share can keep a channel, so the caller's world comes first.
+  const world = (ENVIRONMENT.getStore() ?? simulated.get(sender)?.environment)?.world;
   for (const [receiver, { environment, context }] of simulated) {
     if (receiver === sender || receiver.name !== sender.name) continue;
     if (world !== undefined && world !== environment.world) continue;
@@ -51,8 +52,8 @@ function deliver(sender: Channel, message: unknown): void {
 export function patchChannels(): void {
   wrapFunction(RealChannel.prototype, "postMessage", (real) =>
     function (this: Channel, ...args) {
-      if (!worlds.has(this)) real.apply(this, args);
-      else if (!simulated.has(this)) return;
+      if (!openedByActors.has(this)) real.apply(this, args);
+      else if (ENVIRONMENT.getStore()?.hasExited()) return;
       else {
         const relay = ENVIRONMENT.run(undefined, () => new RealChannel(this.name));
         try {
@@ -67,7 +68,7 @@ export function patchChannels(): void {
     function (this: Channel) {
       simulated.get(this)?.exitListener[Symbol.dispose]();
       simulated.delete(this);
-      worlds.delete(this);
+      openedByActors.delete(this);
       real.call(this);
     });
   for (const target of [globalThis, workerThreads]) patchClass(target, "BroadcastChannel", open);

@@ -14,7 +14,7 @@ import {
   awaitMethods,
   awaitOpeners,
 } from "./awaited.ts";
-import { type Fn, functionsOf, patchEach, REAL_CALLER } from "./patch.ts";
+import { ENVIRONMENT, type Fn, functionsOf, patchEach, REAL_CALLER } from "./patch.ts";
 import { reportCalls, reportClasses } from "./unsimulated.ts";
 import { PATCHABLE_ZLIB as zlib } from "./zlib.ts";
 
@@ -22,6 +22,9 @@ export function patchIo(): void {
   patchFiles();
   patchCrypto();
   awaitCallbacks(zlib, listAsyncTwins(zlib).filter(takesCallback), AWAIT_STARTED_CALL);
+  // Outside the simulation, the handle of a synchronous call costs no search for its caller.
+  const synchronous = functionsOf(zlib).filter((name) => name.endsWith("Sync"));
+  patchEach(zlib, synchronous, ({ real }) => ENVIRONMENT.run(undefined, real));
   patchEach(Reflect.get(globalThis, "WebAssembly"), ["compile", "instantiate"], AWAIT_STARTED_CALL);
   patchEach(process.getBuiltinModule("node:sqlite"), ["backup"], AWAIT_REAL_CALL);
   reportCalls(childProcess, "child_process.", functionsOf(childProcess));
@@ -38,12 +41,21 @@ export function listAsyncTwins(target: object): string[] {
 const takesCallback = (zlibFunction: string): boolean => !zlibFunction.startsWith("create");
 
 const FILE_HANDLE_CALLS: readonly string[] = [
-  ...["read", "readv", "readFile", "stat", "write", "writev", "writeFile", "appendFile"],
+  ...["read", "readv", "readFile", "stat", "write", "writev"],
   ...["truncate", "chmod", "chown", "utimes", "sync", "datasync", "close"],
 ];
 const FILE_HANDLE_STREAMS = ["createReadStream", "createWriteStream", "readableWebStream"];
 
+/** A stream may need virtual time for its next chunk, so time is paused only during each write. */
+function awaitChunks(handle: object, name: string): void {
+  patchEach(handle, [name], async (call, data, options) => {
+    if (!(Symbol.asyncIterator in Object(data))) return await AWAIT_STARTED_CALL(call);
+    for await (const chunk of data) await Reflect.get(handle, name).call(handle, chunk, options);
+  });
+}
+
 function patchFileHandle(handle: object): void {
+  for (const name of ["writeFile", "appendFile"]) awaitChunks(handle, name);
   awaitMethods(handle, FILE_HANDLE_CALLS);
   reportCalls(handle, "FileHandle.", [...FILE_HANDLE_STREAMS, "readLines"]);
 }

@@ -9,6 +9,7 @@ import {
   listLocations,
 } from "../../../actors/runtime/core/stack_frames.ts";
 import { withStackLimit } from "../../../actors/util/stack_limit.ts";
+import type { SimulatedEnvironment } from "../../ambient.ts";
 import { ENVIRONMENT } from "./patch.ts";
 import { formatCaller, STACK_SEARCH_DEPTH } from "./real_calls.ts";
 import { report } from "./unsimulated.ts";
@@ -16,9 +17,12 @@ import { report } from "./unsimulated.ts";
 const TIMER_TYPES: readonly string[] = ["Timeout", "Immediate"];
 /** These resources read memory, or belong to the whole process. */
 const HARMLESS_TYPES: readonly string[] = ["BLOBREADER", "SIGNALWRAP", "TTYWRAP"];
-/** Output, the loading of modules and synchronous compression do not affect a run. */
+/**
+ * Output, the loading of modules, synchronous compression and the timer that expires the cached
+ * `Date` header of HTTP responses do not affect a run.
+ */
 const HARMLESS_FRAME =
-  /node:internal\/(console|modules|bootstrap|process\/warning)|zlibBufferSync|syncBufferWrapper/;
+  /node:internal\/(console|http:|modules|bootstrap|process\/warning)|zlibBufferSync|syncBufferWrapper/;
 
 const TIMER_REMEDY = "Use the global setTimeout, or import the code that sets the timer with " +
   "fromModule() or world.load().";
@@ -50,8 +54,16 @@ function init(_id: number, type: string, _trigger: number, resource: Resource): 
   if (environment === undefined) return;
   const trace = { stack: "" };
   withStackLimit(STACK_SEARCH_DEPTH, () => Error.captureStackTrace(trace, init));
-  if (HARMLESS_FRAME.test(trace.stack)) return;
-  const locations = listLocations(trace.stack);
+  if (TIMER_TYPES.includes(type)) return reportResource(environment, type, trace.stack);
+  // The first read of a stack formats it, which costs more than most synchronous jobs.
+  queueMicrotask(() => {
+    if (isAsynchronous(type, resource)) reportResource(environment, type, trace.stack);
+  });
+}
+
+function reportResource(environment: SimulatedEnvironment, type: string, stack: string): void {
+  if (HARMLESS_FRAME.test(stack)) return;
+  const locations = listLocations(stack);
   const caller = locations.findIndex((one) => isUserLocation(one) || isOwnLocation(one));
   const platform = caller === -1 ? locations : locations.slice(0, caller);
   // The stream of a `Blob` reads memory, but takes a turn of the real event loop for each chunk.
@@ -64,10 +76,10 @@ function init(_id: number, type: string, _trigger: number, resource: Resource): 
   if (TIMER_TYPES.includes(type)) {
     return report(environment, `sets a real timer${at}`, TIMER_REMEDY);
   }
-  const [, module = type] = /^node:(?:internal\/)?([^:]+)/.exec(platform.at(-1) ?? "") ?? [];
-  queueMicrotask(() => {
-    if (isAsynchronous(type, resource)) report(environment, `uses ${module} (${type})${at}`);
-  });
+  const [, module] = /^node:(?:internal\/)?([^:]+)/.exec(platform.at(-1) ?? "") ?? [];
+  // A native constructor has no frame, so only that of the hook remains.
+  const api = module === undefined || module === "async_hooks" ? type : `${module} (${type})`;
+  report(environment, `uses ${api}${at}`);
 }
 
 /** A synchronous job of `node:crypto` has no callback. A write to stdout or stderr is only output. */
