@@ -171,9 +171,11 @@ export class SharedResources {
     return { threadName, before };
   }
 
-  /** The names of all threads that have ever existed, and of all actors that have used a disk. */
+  /** The names of all threads that have ever existed, and of all disks that have been used. */
   get names(): Iterable<string> {
-    return [...this.#threadNames.values(), ...this.#diskOwners];
+    // A test can use a disk that belongs to no actor.
+    const ownDisks = this.#disks.keys().filter((name) => this.disk(name).isUsedDirectly);
+    return [...this.#threadNames.values(), ...this.#diskOwners, ...ownDisks];
   }
 
   /** Registers a started thread, and delivers the messages that arrived during its start. */
@@ -363,15 +365,18 @@ export class SharedResources {
   /**
    * Simulates a power failure of `disk`, and traces its losses.
    *
-   * @param thread the name of the thread that fails. Default: all threads that share a folder.
+   * @param loop the thread that fails. Default: all threads that share a folder.
    */
-  crashDisk(disk: SimulatedDisk, options: CrashOptions, thread?: ThreadName): void {
+  crashDisk(disk: SimulatedDisk, options: CrashOptions, loop?: ThreadLoop): void {
+    const thread = loop?.threadName;
     const { losses, spared } = disk.crash(options, thread);
     for (const text of losses) {
       const [owner] = this.#disks.entries().find(([, each]) => each === disk)!;
       this.traceDisk(owner, text);
     }
     if (spared === undefined || sparedPairs.has(`${thread} ${spared.witness}`)) return;
+    // A store syncs its file and its temporary file before its write ends.
+    if (loop?.storeWrites.values().some(({ path }) => spared.path.startsWith(path))) return;
     sparedPairs.add(`${thread} ${spared.witness}`);
     warnOnce(
       `The crash of ${thread} could not lose its unsynced data in ${spared.path}, because the ` +

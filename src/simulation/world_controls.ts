@@ -142,7 +142,7 @@ export class SimulationControls implements WorldControls {
     for (const { actor, path } of loop.storeWrites) {
       this.#resources.traceDisk(actor, `crashes during its write of ${path}`);
     }
-    for (const disk of loop.disks) this.#resources.crashDisk(disk, options, loop.threadName);
+    for (const disk of loop.disks) this.#resources.crashDisk(disk, options, loop);
   }
 
   fail(where: Where, error: Error): void {

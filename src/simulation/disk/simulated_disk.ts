@@ -40,6 +40,8 @@ interface PendingOperation {
  * and a random part of the unsynced data.
  */
 export class SimulatedDisk {
+  /** Whether test code has run an operation through {@linkcode direct}. */
+  isUsedDirectly = false;
   /** The files that are private to this disk. */
   readonly model: DiskModel;
   readonly #common: CommonFolders | undefined;
@@ -193,6 +195,7 @@ export class SimulatedDisk {
     work: () => T,
   ): Promise<T> {
     if (user.rules !== undefined) {
+      this.isUsedDirectly = true;
       // The latency and failure of an actor's operation depend on the operation count, so counting
       // the operations of test code would change the actors' behavior.
       const code = diskFailure(user.rules, access, path, 1);

@@ -29,7 +29,8 @@ export function findCrash(event: SystemEvent, nemesis: Nemesis | undefined): Cra
 export function describeCrash({ name, error }: Crash, seed: string): string {
   const location = listLocations(String(error.stack)).find(isUserLocation);
   const place = location === undefined ? "" : ` at ${location}`;
-  return `In seed ${seed}, ${name} crashed with ${error.name}: ${error.message}${place}`;
+  const message = String(error.message).replace(/\.$/, "");
+  return `In seed ${seed}, ${name} crashed with ${error.name}: ${message}${place}`;
 }
 
 /** Implements the option `failOnError`. */

@@ -131,7 +131,8 @@ export function checkCoverage(
   if (firstError !== undefined && !judgesErrors) {
     warnOnce(`${firstError}. Set failOnError to true, or to false if such errors are intended.`);
   }
-  if (unknown !== undefined) {
+  // If some names were not kept, the target may have been one of them.
+  if (unknown !== undefined && names.length < MAX_KEPT_NAMES) {
     return new InconclusiveError(
       `All runs passed, but a fault had no effect. ${describeUnknownTarget(unknown, names)}`,
     );

@@ -135,9 +135,10 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
       inconclusiveReason,
       firstError: firstCrash && describeCrash(firstCrash, world.seed),
       names: [...new Set(resources.names)],
-      // A disk fault is no mistake just because its actor has not used its disk.
+      // A disk fault is no mistake just because its actor, or key, has not used its disk.
       unknownTargets: simulated.targetNames.unknown.filter(({ name, call }) =>
-        call !== "world.disk" || !recorder.claimedNames.has(name)
+        call !== "world.disk" ||
+        !recorder.claimedNames.values().some((claimed) => `${name}/`.startsWith(`${claimed}/`))
       ),
       ...observer.totals,
     },

@@ -132,6 +132,21 @@ describe("a crash in a shared folder", () => {
     assert.deepEqual(await run("meter", "orders"), []);
   });
 
+  it("does not warn about a store's write that another thread has seen", async () => {
+    const warnings = await warningsIn(async () => {
+      await using world = await simulate({ seed: 1, latency: () => 0 });
+      const saver = await world.spawn(clerk, undefined, { name: "saver" });
+      const lister = await world.spawn(clerk, undefined, { name: "lister" });
+      await saver.ask.count("/tmp/shop/count", 1);
+      world.world.disk("saver").change({ latency: () => 50 });
+      saver.tell.count("/tmp/shop/count", 2);
+      const hasSeenWrite = async () => (await lister.ask.list("/tmp/shop")).length > 1;
+      while (!await hasSeenWrite()) assert.ok(world.now < 1_000);
+      world.world.crash(saver, { unsynced: "lost" });
+    });
+    assert.deepEqual(warnings, []);
+  });
+
   it("loses the writes that follow those that another thread has read", async () => {
     await using clerks = await startClerks();
     const { ann, bob, crash } = clerks;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { actor } from "../../../src/actor.ts";
+import { actor, keyed, supervisor } from "../../../src/actor.ts";
 import { everySeed } from "../../../src/testing.ts";
 import { warningsIn } from "../../support/spelling.ts";
 
@@ -58,6 +58,34 @@ describe("everySeed() without a failing seed", () => {
       search((world) => world.disk("primray").crash()),
       /world\.disk.*"primray"/,
     );
+  });
+
+  it("accepts a fault of a disk that only the test uses", async () => {
+    const search = () =>
+      everySeed(1, async ({ world }) => {
+        const disk = world.disk("library");
+        await using file = await disk.direct.open("/log", "create");
+        await file.write(Uint8Array.of(1), 0);
+        disk.crash({ unsynced: "lost" });
+        assert.equal(disk.read("/log"), undefined);
+      });
+    assert.deepEqual(await warningsIn(search), []);
+  });
+
+  it("accepts a target that one seed had among very many names", async () => {
+    await everySeed(3, async ({ seed, world }) => {
+      const names = Array.from({ length: seed === "1" ? 1_100 : 0 }, (_, i) => `disk${i}`);
+      await Promise.all(names.map((name) => world.disk(name).direct.stat("/")));
+      world.disk("disk1099").crash();
+    });
+  });
+
+  it("accepts a disk fault for a key that has not used its disk", async () => {
+    const carts = keyed({ name: "cart", start: actor(() => ({ count: () => 0 })) });
+    await everySeed(1, async (world) => {
+      world.world.disk("cart/ada").change({ full: true });
+      assert.equal(await world.registry.via(carts, "ada").ask.count(), 0);
+    }, { root: supervisor({}, [carts]) });
   });
 
   it("accepts a disk fault for an actor that has not used its disk", async () => {
