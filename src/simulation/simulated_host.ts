@@ -105,10 +105,12 @@ export class SimulatedHost implements LinkedHost {
       runInAsyncScope: (fn, _self, ...args) =>
         context.runInAsyncScope(() => within(() => fn(...args))),
     });
+    // Entering the environment takes longer than copying a context that already has it.
+    const start = withPlatform(ASYNC_CONTEXTS.empty()).runInAsyncScope(ASYNC_CONTEXTS.current);
     this.contexts = {
       ...ASYNC_CONTEXTS,
       current: () => withPlatform(ASYNC_CONTEXTS.current()),
-      empty: () => withPlatform(ASYNC_CONTEXTS.empty()),
+      empty: () => start.runInAsyncScope(ASYNC_CONTEXTS.current),
     };
   }
 
