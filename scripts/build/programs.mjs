@@ -12,7 +12,8 @@ export const MAIN_PROGRAMS = [
   [...SYSTEM, "src/keys/setup/install.ts", "src/keys/storage/sqlite/sqlite_router.ts"],
   [...SYSTEM, "src/mod.ts"],
   [...SYSTEM, "src/mod.ts", "src/p2p/cluster/start_cluster.ts"],
-  ["src/testing.ts"],
+  // Otherwise, the helper would share a group with real threads, which `troupe check` does not need.
+  ["src/testing.ts", "src/actors/util/bisect.ts"],
   CLI,
   [...SYSTEM, ...listCommands("lab/report")],
 ];
