@@ -27,9 +27,10 @@ const DEVELOPMENT_FIELDS = [
   "devDependencies",
 ];
 
-/** Screenshots, and the source maps of threads that run none of a user's code. */
-const OMITTED_FILES = /^docs\/.*\.png$|^dist\/workers\/.*\.cjs\.map$/;
-const OMITTED_REFERENCES = /^!\[.*\.png\)\n\n|^\/\/# sourceMappingURL=.*\n/gm;
+/** Screenshots, the charts of experiments, and the source maps of threads without a user's code. */
+const OMITTED_FILES = /^docs\/.*(\.png|\/experiment_\w+\.svg)$|^dist\/workers\/.*\.cjs\.map$/;
+const OMITTED_REFERENCES =
+  /^!\[.*(\.png|\/experiment_\w+\.svg)\)\n\n|^\/\/# sourceMappingURL=.*\n/gm;
 const WIDE_TABLE_ROW = /^\| .{150,} \|$/gm;
 
 /**
