@@ -12,7 +12,7 @@ export const MAIN_PROGRAMS = [
   [...SYSTEM, "src/keys/setup/install.ts", "src/keys/storage/sqlite/sqlite_router.ts"],
   [...SYSTEM, "src/mod.ts"],
   [...SYSTEM, "src/mod.ts", "src/p2p/cluster/start_cluster.ts"],
-  // Otherwise, the helper would share a group with real threads, which `troupe check` does not need.
+  // `troupe check` needs bisect.ts. Listing it here keeps it out of the group of real threads.
   ["src/testing.ts", "src/actors/util/bisect.ts"],
   CLI,
   [...SYSTEM, ...listCommands("lab/report")],
