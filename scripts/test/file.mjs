@@ -2,7 +2,7 @@
 import { runtime } from "./runtime.mjs";
 import { splitByFile } from "./sections.mjs";
 import { startProcess } from "./test_process.mjs";
-import { Transcript } from "./transcript.mjs";
+import { isReporterLine, Transcript } from "./transcript.mjs";
 import { countResults, findProcessFailure } from "./verdict.mjs";
 
 /** Matches a stack frame of the runtime or the runner, and keeps a brace that follows it. */
@@ -39,8 +39,8 @@ const INTERNAL_FRAME = /\n +at (?:.*[( ])?(?:node:|ext:|\S*\/scripts\/test\/)\S+
  */
 
 /**
- * Runs test files in a new process. If one file takes longer than `timeoutMs`, kills the process
- * and all its descendants.
+ * Runs test files in a new process. If no test ends for `timeoutMs`, kills the process and
+ * all its descendants.
  *
  * @param {readonly string[]} files paths relative to the repository root
  * @param {number} timeoutMs
@@ -100,8 +100,8 @@ async function watchProcess(files, timeoutMs, transcript, { pattern, signal, onF
   const { kill, exited } = startProcess(args, (stream, line) => {
     if (signal?.aborted) return;
     const notice = transcript.add(stream, line, performance.now());
+    if (notice?.kind === "running" || isReporterLine(line)) deadline.refresh();
     if (notice?.kind === "running") {
-      deadline.refresh();
       onFile?.(notice.index);
     } else if (notice?.kind === "failed") {
       const path = files[notice.index];

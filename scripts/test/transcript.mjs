@@ -9,6 +9,11 @@ const REPORTER_LINES = [
   /^(running \d+ tests? from |bun test v|\((pass|skip)\) )/m,
 ];
 
+/** Returns whether `line` comes from a runtime's reporter, which shows that the tests go on. */
+export function isReporterLine(/** @type {string} */ line) {
+  return REPORTER_LINES.some((pattern) => pattern.test(line));
+}
+
 /** Matches the first line after the results. Deno repeats all errors there. */
 const END_OF_RESULTS = /^( ERRORS ?$|ℹ tests \d+$| \d+ pass$|\d+ tests? \w+:$)/m;
 
@@ -98,7 +103,7 @@ export class Transcript {
 
   /** @param {number | undefined} index @param {string} text */
   #addPrinted(index, text) {
-    if (index === undefined || REPORTER_LINES.some((pattern) => pattern.test(text))) return;
+    if (index === undefined || isReporterLine(text)) return;
     this.#printed[index] = (this.#printed[index] ?? "") + text;
   }
 }

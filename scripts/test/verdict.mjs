@@ -81,7 +81,7 @@ export function findProcessFailure(files, { output, report, position }, ending) 
 /** @param {readonly string[]} files @param {number} timeoutMs */
 function describeTimeout(files, timeoutMs) {
   const opener = files.length > 1 ? "it or an earlier file of its process" : "it";
-  return `did not end within ${
+  return `reported no result for ${
     timeoutMs / 1_000
   } s: a test hangs, something that ${opener} opened was never closed, or the machine is too busy (TEST_FILE_TIMEOUT_MS gives it longer)`;
 }

@@ -204,6 +204,12 @@ test("the runner fails if the second file of a process does not load", () =>
 test("the runner fails if a test hangs", () =>
   assertFails(['test("a", () => pause(60_000));'], 300));
 
+test("the runner's time limit starts again after each test", async () => {
+  const slow = Array.from({ length: 12 }, (_, index) => `test("${index}", () => pause(500));`);
+  const { status, stdout } = await run([slow.join("")], { timeoutMs: 5_000 });
+  assert.equal(status, 0, stdout);
+});
+
 // Deno and Bun exit after the last test, and choose the exit code themselves.
 test(
   "the runner fails if a file leaves a timer running",
