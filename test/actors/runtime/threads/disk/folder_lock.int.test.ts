@@ -31,6 +31,15 @@ test("a blocked process keeps its lock, and a killed one loses it at once", asyn
   assert.deepEqual(readdirSync(dir.path), []);
 });
 
+test("a path that is too long for a lock is named as the cause", {
+  skip: process.platform === "win32" && "Windows has another limit",
+}, async () => {
+  await using dir = await tempDir();
+  const folder = join("a".repeat(250), "b".repeat(250));
+  await dir.write(join(folder, "file"), "");
+  assert.throws(() => lockRun(join(dir.path, folder)), /path of at most 504 bytes/);
+});
+
 test("a lock survives its renewal, and a refused attempt of its own process", async () => {
   await using dir = await tempDir();
   await dir.write("real/file", "");
