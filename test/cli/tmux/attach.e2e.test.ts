@@ -10,7 +10,8 @@ test("a detached cluster can be attached to, left and stopped from any terminal"
   await using terminal = await Terminal.open();
   await terminal.type(`${TROUPE} up --detach -n 3 --seed 21 --name brisk-otter`);
   await terminal.see(/brisk-otter is running in the background, process \d+, seed 21/);
-  await terminal.type(`clear; ${TROUPE} ps`);
+  // On a slow machine, the first election can still be under way.
+  await terminal.type(`clear; until ${TROUPE} ps | grep -B1 peer-; do :; done`);
   await terminal.see(/CLUSTER +PEERS +TRACKER[^]*brisk-otter +3\/3 +peer-\d/);
 
   await terminal.type(`clear; ${TROUPE} attach brisk-otter/2`);
