@@ -1,5 +1,6 @@
 // The inputs and outputs of the supervisor's state machine: events, effects, replies and reports.
 
+import type { FatalTell } from "../exit_reason.ts";
 import type { ActorId, AnyRef, ExitReason, Refusal, SpawnOptions } from "../mod.ts";
 import type { AnyChildSpec, ChildType, CompleteSpec, Restart, Shutdown } from "./spec.ts";
 
@@ -42,8 +43,7 @@ export type SupervisorEvent =
      * restarting.
      */
     readonly held?: boolean;
-    /** Whether a tell that was already queued at an earlier exit has caused this exit. */
-    readonly isInherited?: boolean;
+    readonly fatalTell?: FatalTell | undefined;
     /** If true, the child has stopped as part of the system's shutdown, and stays stopped. */
     readonly final?: boolean;
   }

@@ -16,6 +16,7 @@ async function start(outageMs, getRoot) {
       if (ctx.clock.now() < outageMs || number < 0) throw new Error("the save failed");
       saved.push(number);
     },
+    ping() {},
   }));
   const onEvent = (event) => void events.push(event);
   const world = await simulate({ seed: 1, root: getRoot(saver), onEvent });
@@ -55,6 +56,31 @@ for (const placement of ["local", "thread"]) {
       );
       await t.save(range(0, 4));
       assert.deepEqual(t.list("supervisor.gave_up").map(({ why }) => why), ["max_restarts"]);
+    });
+
+    it("bad tells among good ones neither reach maxRestarts nor lengthen the backoff", async () => {
+      const backoff = { ...BACKOFF, maxRestarts: 3 };
+      await using t = await start(
+        0,
+        (saver) => supervisor({}, [named("saver", saver, { placement, backoff })]),
+      );
+      const numbers = range(1, 200).map((number) => number % 10 === 0 ? -1 : number);
+      await t.save(numbers);
+      assert.deepEqual(t.saved, numbers.filter((number) => number > 0));
+    });
+
+    it("the backoff grows in an outage that only some methods notice", async () => {
+      await using t = await start(
+        60_000,
+        (saver) => supervisor({}, [named("saver", saver, { placement, backoff: BACKOFF })]),
+      );
+      const { tell } = t.world.registry.via("saver");
+      for (const number of range(0, 20)) {
+        tell.ping();
+        tell.save(number);
+      }
+      await t.save([]);
+      assert.deepEqual(t.saved, range(6, 20));
     });
 
     it("queued tells outlive a nested supervisor that they take to maxRestarts", async () => {
