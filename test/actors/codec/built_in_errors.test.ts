@@ -40,7 +40,34 @@ class Wrapper extends Error {
     return new Wrapper("failed", { cause: this });
   }
 }
-reviveError({ Declined, Expired, Wrapper });
+class Attempt extends Error {
+  readonly #number: number;
+
+  constructor(number: number) {
+    super("failed");
+    this.#number = number;
+  }
+
+  get number(): number {
+    return this.#number;
+  }
+
+  get next(): Attempt {
+    return new Attempt(this.#number + 1);
+  }
+
+  get reason(): Declined {
+    return new Declined(this.message);
+  }
+}
+class HttpError extends Error {
+  readonly response = { status: 503, json() {} };
+
+  get status(): number {
+    return this.response.status;
+  }
+}
+reviveError({ Attempt, Declined, Expired, HttpError, Wrapper });
 
 const codec = new MessageCodec(cborg, taglib);
 const COPIES = {
@@ -75,6 +102,20 @@ for (const [way, copyOf] of Object.entries(COPIES)) {
       Wrapper.created = 0;
       assert.ok(copyOf(new Wrapper()).wrapped instanceof Wrapper);
       assert.ok(Wrapper.created < 10, `${Wrapper.created} errors`);
+    });
+
+    it("a getter that creates further errors from a private field is followed once", () => {
+      const copy = copyOf(new Attempt(1));
+      assert.equal(copy.number, 1);
+      // An outcome keeps only the values that are JSON.
+      if (way === "in a saved outcome") return;
+      assert.ok(copy.next instanceof Attempt);
+      assert.throws(() => copy.next.next, TypeError);
+      assert.equal(copy.reason.status, 402);
+    });
+
+    it("a getter keeps its value if the field that it reads cannot be copied", () => {
+      assert.equal(copyOf(new HttpError()).status, 503);
     });
 
     it("a registered class keeps the values of getters that read private fields", () => {
