@@ -51,8 +51,9 @@ const AWAITED: Record<string, Use> = {
       yield "a";
       await ctx.sleep(5);
       yield "b";
+      yield new TextEncoder().encode("c").buffer;
     }());
-    assert.equal(await promises.readFile(path, "utf8"), "ab");
+    assert.equal(await promises.readFile(path, "utf8"), "abc");
   },
   "mkdtempDisposable()": async (path) => {
     await using _folder = await promises.mkdtempDisposable(path);

@@ -50,7 +50,7 @@ const FILE_HANDLE_STREAMS = ["createReadStream", "createWriteStream", "readableW
 function awaitChunks(handle: object, name: string): void {
   patchEach(handle, [name], async (call, data, options) => {
     if (!(Symbol.asyncIterator in Object(data))) return await AWAIT_STARTED_CALL(call);
-    for await (const chunk of data) await Reflect.get(handle, name).call(handle, chunk, options);
+    for await (const chunk of data) await Reflect.get(handle, name).call(handle, [chunk], options);
   });
 }
 
