@@ -178,6 +178,7 @@ export class CellExit {
     const { host, out, termination } = this.#node;
     const timers = cell.usedTimers;
     if (timers !== undefined) cell.key?.activity?.warnOfDroppedTimer(timers);
+    if (cell.state === "starting") termination.backlogs.dropUnstarted(cell);
     const wasRunning = cell.state === "running";
     cell.advanceTo("dead");
     this.reason = reason;

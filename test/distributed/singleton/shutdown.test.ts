@@ -63,3 +63,22 @@ costly.test("a leader that shuts down reports the tells that were on their way t
   assert.equal(reports.length, 1);
   assert.match(reports[0]!, /^The tell "add" to a singleton was dropped/);
 });
+
+for (const count of [0, 3]) {
+  test(`a shutdown counts the ${count} tells that wait for a starting instance`, async () => {
+    const slow = actor(async (ctx) => {
+      ctx.self.tell.add("its own loop");
+      await ctx.sleep(4_000);
+      return { add() {} };
+    });
+    using machines = new Machines(["a"]);
+    const root = supervisor({}, [
+      singleton({ name: "log", start: slow, voters: ["a"], folder: "/state" }),
+    ]);
+    const { system } = await machines.start("a", { root });
+    for (let line = 0; line < count; line++) system.registry.via("log").tell.add(line);
+    await machines.world.advance(1_000);
+    if (count === 0) await system.shutdown();
+    else await assert.rejects(system.shutdown(), { code: "tells_dropped", count });
+  });
+}
