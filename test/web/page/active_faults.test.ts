@@ -37,3 +37,20 @@ test("the cuts that another machine has injected are listed as one fault", () =>
   const history = indexEvents(["a", "b"], [cut(1, "a", "b"), cut(2, "b", "a")]);
   assert.deepEqual(listActiveFaults(history, 2).map(({ ids }) => ids), [["1", "2"]]);
 });
+
+test("a cluster of 0.13.0 reports no batch, but its isolations are listed as injected", () => {
+  const cut = (id: number, t: number, from: string[], to: string[]) => (
+    { v: 1 as const, seq: id, t, kind: "fault.link", data: { id, from, to, blocked: true } }
+  );
+  const history = new RunHistory(["a", "b", "c"]);
+  history.add([
+    cut(1, 0, ["a"], ["b", "c"]),
+    cut(2, 1, ["b"], ["a"]),
+    cut(3, 2, ["c"], ["a"]),
+    cut(4, 900, ["b"], ["c"]),
+  ], Infinity);
+  assert.deepEqual(
+    listActiveFaults(history, 1_000).map(({ ids, targets }) => [ids, targets]),
+    [[["1", "2", "3"], ["a"]], [["4"], ["b", "c"]]],
+  );
+});

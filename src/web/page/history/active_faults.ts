@@ -16,13 +16,17 @@ export interface ActiveFault {
   readonly blocked: readonly Link[];
 }
 
+/** A cluster of 0.13.0 has no `batch`. The parts of its faults begin within this many milliseconds. */
+const MAX_PART_GAP_MS = 50;
+
 /** The parameters of a `disk` fault, which read as adjectives. */
 const DISK_STATES = ["full", "failing", "stalled", "slow"];
 
 export function listActiveFaults(history: RunHistory, t: number): ActiveFault[] {
   const active = history.faults.at(t)
     .filter(({ verb, from, to }) => verb !== "link" || to - from > SINGLE_MESSAGE_FAULT_MS);
-  const faults = [...Map.groupBy(active, identifyWhole).values()].map((parts): ActiveFault => {
+  const wholes = Map.groupBy(active, (_, i) => identifyWhole(active, i));
+  const faults = [...wholes.values()].map((parts): ActiveFault => {
     const { verb, details, peers } = parts[0]!;
     const links = parts.flatMap(({ links }) => links);
     return {
@@ -51,9 +55,18 @@ export function listActiveFaults(history: RunHistory, t: number): ActiveFault[] 
  * Returns a key that the parts of one fault share. Another machine does not say which of its link
  * faults belong together, so those of one kind are listed and ended as one.
  */
-function identifyWhole(fault: FaultPeriod): unknown {
+function identifyWhole(faults: readonly FaultPeriod[], i: number): unknown {
+  const [last, fault] = [faults[i - 1], faults[i]!];
   const { batch, by } = fault.details;
-  return batch ?? (by !== undefined && fault.verb === "link" ? `${by} ${nameFault(fault)}` : fault);
+  if (batch !== undefined || fault.verb !== "link") return batch ?? fault;
+  if (by !== undefined) return `${by} ${nameFault(fault)}`;
+  return last && isNextPart(last, fault) ? identifyWhole(faults, i - 1) : fault;
+}
+
+/** Only a running cluster numbers its faults, so the faults of a scenario never match. */
+function isNextPart(last: FaultPeriod, next: FaultPeriod): boolean {
+  return Number(next.id) === Number(last.id) + 1 && next.from - last.from <= MAX_PART_GAP_MS &&
+    nameFault(next) === nameFault(last) && !last.details["batch"] && !last.details["by"];
 }
 
 function nameFault({ verb, details }: FaultPeriod): string {
