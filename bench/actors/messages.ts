@@ -32,10 +32,10 @@ export const messages: Section = {
     await using system = await createSystem();
     const rows: Row[] = [];
     for (
-      const [link, open] of [["main to thread", driveFromMainThread], [
-        "thread to thread",
-        driveFromWorker,
-      ]] as const
+      const [link, open] of [
+        ["main to thread", driveFromMainThread],
+        ["thread to thread", driveFromWorker],
+      ] as const
     ) {
       rows.push(...await measure(link, await open(system)));
     }

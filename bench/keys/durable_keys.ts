@@ -74,8 +74,8 @@ async function compareStartup(): Promise<Row[]> {
   connection.exec(`
     WITH RECURSIVE keys (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM keys WHERE n < ${STORED_KEYS})
     INSERT INTO troupe_state SELECT 'cart', n, '${JSON.stringify(CART)}', ${
-    Date.now() + YEAR_MS
-  } + n FROM keys`);
+      Date.now() + YEAR_MS
+    } + n FROM keys`);
   connection.close();
   const results = await runRounds(3 * ROUNDS, {
     empty: () => measureStartup(empty),

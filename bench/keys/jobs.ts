@@ -30,8 +30,10 @@ export const jobs: Section = {
       burst: compareBurst,
       concurrency: compareConcurrency,
       latency: compareLatency,
-      waiting:
-        async () => [...await compareWaiting("SQLite"), ...await compareWaiting("PostgreSQL")],
+      waiting: async () => [
+        ...await compareWaiting("SQLite"),
+        ...await compareWaiting("PostgreSQL"),
+      ],
     });
     const notes = [
       "Both queues run empty jobs in this process. graphile-worker runs 24 at a time, " +

@@ -209,13 +209,16 @@ async function invariants() {
   /** @type {typeof import("../../src/cli/explain/glossary.ts")} */
   const { GLOSSARY_ENTRIES } = await load("cli/explain/glossary");
   const isRule = (/** @type {string} */ id) => /^[IL]\d+$/.test(id);
-  return table(["ID", "Check", "Invariant"], [
-    ...TOPICS.flatMap(({ name, also = [], description }) =>
-      also.filter(isRule).map((id) => [id, code(name), description])
-    ),
-    // These invariants are in the glossary, but no check of a run covers them.
-    ...GLOSSARY_ENTRIES.flatMap(({ names: [id], text }) => isRule(id) ? [[id, "", text]] : []),
-  ]);
+  return table(
+    ["ID", "Check", "Invariant"],
+    [
+      ...TOPICS.flatMap(({ name, also = [], description }) =>
+        also.filter(isRule).map((id) => [id, code(name), description])
+      ),
+      // These invariants are in the glossary, but no check of a run covers them.
+      ...GLOSSARY_ENTRIES.flatMap(({ names: [id], text }) => isRule(id) ? [[id, "", text]] : []),
+    ],
+  );
 }
 
 /**

@@ -36,9 +36,11 @@ for (const [question, answers] of questions) {
   for (const answer of answers) assert.ok(names.has(answer), `There is no section ${answer}`);
   const found = search(question).slice(0, MAX_RANK).map(({ section }) => nameOf(section));
   if (answers.some((answer) => found.includes(answer))) answered++;
-  else {console.error(
+  else {
+    console.error(
       `"${question}" should find ${answers[0]}, but finds:\n  ${found.join("\n  ")}`,
-    );}
+    );
+  }
 }
 console.log(`the search answers ${answered} of ${questions.length} questions`);
 if (answered < questions.length) process.exitCode = 1;

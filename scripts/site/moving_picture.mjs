@@ -293,10 +293,12 @@ function renderMessages(film, events, positions) {
     if (leaves < 0) return "";
     /** @param {Event} event */
     const at = ({ peer }) => `transform:translate(${positions.get(peer)?.join("px,")}px)`;
-    const moves = film.moves([[0, at(from)], [leaves, at(from)], [arrives, at(got)], [
-      ANIMATION_SECONDS,
-      at(got),
-    ]]);
+    const moves = film.moves([
+      [0, at(from)],
+      [leaves, at(from)],
+      [arrives, at(got)],
+      [ANIMATION_SECONDS, at(got)],
+    ]);
     return film.between(
       leaves,
       arrives,

@@ -74,10 +74,10 @@ describe("troupe", () => {
   it("rejects an empty path, such as an unset shell variable produces", async () => {
     for (const argv of [["check", ""], ["run", ""], ["init", ""]]) {
       const { code, stderr } = await run(argv);
-      assert.deepEqual([code, stderr], [
-        2,
-        `error: The path "" is empty. Specify a file or a folder.\n`,
-      ]);
+      assert.deepEqual(
+        [code, stderr],
+        [2, `error: The path "" is empty. Specify a file or a folder.\n`],
+      );
     }
   });
 

@@ -133,9 +133,11 @@ describe(
     it("imports troupe by URL, for threads and simulations", async () => {
       using clone = await serveClone();
       const args = ["run", "-A", `--reload=${clone.url}`, "--import-map", `${clone.url}/deno.json`];
-      const { stdout } = await runInProject([...args, "main.js"], {
-        "echo.js": ECHO,
-        "main.js": `
+      const { stdout } = await runInProject(
+        [...args, "main.js"],
+        {
+          "echo.js": ECHO,
+          "main.js": `
         import { createSystem, fromModule } from "troupe";
         import "troupe/lab";
         import { simulate } from "troupe/testing";
@@ -144,7 +146,9 @@ describe(
         await using world = await simulate({ seed: 1 });
         const loaded = await world.load(new URL("./echo.js", import.meta.url));
         console.log(await (await world.spawn(loaded.default)).ask.echo("simulated"));`,
-      }, {});
+        },
+        {},
+      );
       assert.equal(stdout, "hello\nsimulated\n");
     });
   },

@@ -56,10 +56,11 @@ for (const { entry, type, method } of WAITS) {
     const page = readFileSync(join(root(), "docs", "reference", "events.md"), "utf8");
     const rows = [...page.slice(page.indexOf("\n## Runtime")).matchAll(/^\| `(\S+)`/gm)];
     assert.ok(rows.length > 150);
-    const helpers = rows.map(([, kind], i) =>
-      `export const event${i} = (source: ${type}) => source.${method}("${kind}");
-      export const fields${i} = async (source: ${type}) => ({ ...(await event${i}(source)).data });`
-    );
+    const helpers = rows.map((
+      [, kind],
+      i,
+    ) => `export const event${i} = (source: ${type}) => source.${method}("${kind}");
+      export const fields${i} = async (source: ${type}) => ({ ...(await event${i}(source)).data });`);
     const source = [`import type { ${type} } from "${entry}";`, ...helpers].join("\n");
     assert.equal(await compile(source), "");
   });

@@ -42,13 +42,16 @@ export function serveLink(port: MessagePort): void {
 
 /** Opens a thread link on `port` that passes each received envelope to `receive`. */
 export function openLink(port: MessagePort, receive: (envelope: Envelope) => void): ThreadLink {
-  return new ThreadLink({ port, posted: new Int32Array(2), side: 0 }, {
-    received: (batch) => batch.forEach(receive),
-    closed: () => {},
-    undeliverable: (_, cause) => fail(cause),
-    dropped: () => fail("an unexpected fault"),
-    refused: fail,
-  });
+  return new ThreadLink(
+    { port, posted: new Int32Array(2), side: 0 },
+    {
+      received: (batch) => batch.forEach(receive),
+      closed: () => {},
+      undeliverable: (_, cause) => fail(cause),
+      dropped: () => fail("an unexpected fault"),
+      refused: fail,
+    },
+  );
 }
 
 function fail(cause: unknown): never {

@@ -55,12 +55,15 @@ export function watchNames(watcher: WatchOwner, query: NameQuery, sink: WatchSin
     sink.over?.();
   };
   const ended = lifetime.over || signal?.aborted === true;
-  const watch = ended ? undefined : watches.open<NameRecord>({ kind: "names", query }, {
-    changed(changes, first) {
-      for (const change of changes) live && sink.event(toEvent(change, sender), !first);
+  const watch = ended ? undefined : watches.open<NameRecord>(
+    { kind: "names", query },
+    {
+      changed(changes, first) {
+        for (const change of changes) live && sink.event(toEvent(change, sender), !first);
+      },
+      synced: () => live && sink.event({ type: "synced" }, false),
     },
-    synced: () => live && sink.event({ type: "synced" }, false),
-  });
+  );
   if (ended) end();
   else {
     lifetime.add(end);
@@ -133,18 +136,22 @@ export function waitForName<P extends Methods<P>>(
       node.clock.setTimeout(late, timeout),
     ];
     const stop = (): void => timers.forEach((timer) => timer[Symbol.dispose]());
-    const watch = watchNames(watcher, { name }, {
-      event(event) {
-        if (event.type !== "registered" || !node.isAlive(event.entry.ref.id)) return;
-        stop();
-        watch[Symbol.dispose]();
-        resolve(event.entry.ref.as<P>());
+    const watch = watchNames(
+      watcher,
+      { name },
+      {
+        event(event) {
+          if (event.type !== "registered" || !node.isAlive(event.entry.ref.id)) return;
+          stop();
+          watch[Symbol.dispose]();
+          resolve(event.entry.ref.as<P>());
+        },
+        over() {
+          stop();
+          reject(aborted());
+        },
       },
-      over() {
-        stop();
-        reject(aborted());
-      },
-    });
+    );
   });
 }
 

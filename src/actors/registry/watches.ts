@@ -289,13 +289,16 @@ class GroupList implements Disposable {
 
   constructor(watches: Watches, group: string) {
     this.settled = new Promise((resolve) => (this.#settle = resolve));
-    this.#watch = watches.open<JoinRecord>({ kind: "group", group }, {
-      changed: (changes) => this.#apply(changes),
-      synced: () => {
-        this.synced = true;
-        this.#settle();
+    this.#watch = watches.open<JoinRecord>(
+      { kind: "group", group },
+      {
+        changed: (changes) => this.#apply(changes),
+        synced: () => {
+          this.synced = true;
+          this.#settle();
+        },
       },
-    });
+    );
   }
 
   get members(): readonly ActorId[] {

@@ -93,10 +93,14 @@ export class Members {
 
   async #startMemoryStore(hasLostData: boolean): Promise<void> {
     const ctx = this.#ctx;
-    const store: AnyRef = await ctx.spawn(memoryLeases, { hasLostData }, {
-      name: memoryStoreName(this.#spec),
-      placement: this.#setting.isSimulated ? "thread" : "local",
-    });
+    const store: AnyRef = await ctx.spawn(
+      memoryLeases,
+      { hasLostData },
+      {
+        name: memoryStoreName(this.#spec),
+        placement: this.#setting.isSimulated ? "thread" : "local",
+      },
+    );
     ctx.monitor(store, () => this.#startLater(() => this.#startMemoryStore(true)));
   }
 

@@ -37,9 +37,10 @@ export async function openLiveStage(options: StageOptions): Promise<Stage> {
       for (const holder of holders) await disk.put(holder, name, content);
     }
     const latency = latencyOf(plan);
-    const cluster = await startCluster({ ...toClusterSettings(options), folder: root, shared }, {
-      live: { latencies: latency && tabulateLatency(latency), load: options.load },
-    });
+    const cluster = await startCluster(
+      { ...toClusterSettings(options), folder: root, shared },
+      { live: { latencies: latency && tabulateLatency(latency), load: options.load } },
+    );
     return {
       cluster,
       measuresBusyTime: measuresBusyTime(),

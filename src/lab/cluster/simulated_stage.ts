@@ -28,13 +28,16 @@ export async function openSimulatedStage(options: StageOptions): Promise<Stage> 
   const soleListeners = options.skipsShutdown
     ? new Map([["message.sent", record], ["message.received", record]])
     : undefined;
-  const cluster = await createSimulatedCluster({
-    runtime: "simulation",
-    ...toClusterSettings(options),
-    files: shared,
-    ...(latency && { latency }),
-    ...(mutant && { peer: mutant }),
-  }, { load: options.load, hasInstantEvents: true, soleListeners });
+  const cluster = await createSimulatedCluster(
+    {
+      runtime: "simulation",
+      ...toClusterSettings(options),
+      files: shared,
+      ...(latency && { latency }),
+      ...(mutant && { peer: mutant }),
+    },
+    { load: options.load, hasInstantEvents: true, soleListeners },
+  );
   /** The last intact download of each file. Later downloads share its pages, so they compare fast. */
   const intact = new WeakMap<GeneratedFile, FileContents>();
   return {

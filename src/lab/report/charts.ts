@@ -61,14 +61,12 @@ export function renderStepChart(
   const at = (ms: number): number => x.scale(Math.max(0, Math.min(ms, end)));
   const keys = [...new Set(series.map(({ name, group = name }) => group))]
     .map((name) => ({ name, style: styleOf(name) }));
-  const areas = shades.filter(({ from }) => from < end).map(({ from, to, name }) =>
-    html`
-      <rect class="shade" fill="${FAULT_COLOR}" x="${px(at(from))}" y="${y1}"
-        width="${px(Math.max(MIN_SHADE_PX, at(to) - at(from)))}" height="${y0 - y1}">
-        <title>${name}</title>
-      </rect>
-    `
-  );
+  const areas = shades.filter(({ from }) => from < end).map(({ from, to, name }) => html`
+    <rect class="shade" fill="${FAULT_COLOR}" x="${px(at(from))}" y="${y1}"
+      width="${px(Math.max(MIN_SHADE_PX, at(to) - at(from)))}" height="${y0 - y1}">
+      <title>${name}</title>
+    </rect>
+  `);
   const lines = series.map(({ name, group = name, points }) =>
     withTooltip(name, renderLine(styleOf(group), stepPath(points, end, at, y.scale)))
   );

@@ -155,12 +155,10 @@ export function renderPanel(
       height="${height}" fill="currentColor" font-size="11" role="img" aria-label="${title}">
     <text x="4" y="16" font-size="${px(titleSize)}" font-weight="700">${title}</text>
     <text class="label" x="4" y="${y1 - 11}">${y.title}</text>
-    ${y.ticks.map(({ at, label }) =>
-      html`
-        <path class="grid" stroke="${GRID_COLOR}" d="M${x0} ${px(at)}H${x1}" />
-        <text class="tick" text-anchor="end" x="${x0 - 6}" y="${px(at + 4)}">${label}</text>
-      `
-    )}
+    ${y.ticks.map(({ at, label }) => html`
+      <path class="grid" stroke="${GRID_COLOR}" d="M${x0} ${px(at)}H${x1}" />
+      <text class="tick" text-anchor="end" x="${x0 - 6}" y="${px(at + 4)}">${label}</text>
+    `)}
     ${x.ticks.map(({ at }) =>
       html`<path class="grid" stroke="${GRID_COLOR}" d="M${px(at)} ${y0}v4" />`
     )}
@@ -186,12 +184,10 @@ function renderTickLabels(ticks: readonly Tick[]): Drawing {
     tick.at - shown[i]!.at > (widthOf(tick) + widthOf(shown[i]!)) / 2 + 2
   );
   const y = PANEL_PLOT.y0 + LINE_HEIGHT_PX;
-  const labels = shown.map(({ at, label }) =>
-    html`
-      <text class="tick" text-anchor="${fits ? "middle" : "end"}"
-        transform="translate(${px(at)} ${y}) rotate(${fits ? 0 : -40})">${label}</text>
-    `
-  );
+  const labels = shown.map(({ at, label }) => html`
+    <text class="tick" text-anchor="${fits ? "middle" : "end"}"
+      transform="translate(${px(at)} ${y}) rotate(${fits ? 0 : -40})">${label}</text>
+  `);
   const slantedHeight = fits ? 0 : Math.round(0.65 * largest(shown.map(widthOf)));
   return { svg: html`${labels}`, height: LINE_HEIGHT_PX + slantedHeight };
 }

@@ -9,14 +9,12 @@ export function renderReproduceSection(
   { commands, sources = [], facts, results }: ReportInput,
 ): Markup {
   const seeds = seedsText(results.map(({ seed }) => seed));
-  const listings = sources.map(({ name, text }) =>
-    html`
-      <div>
-        <h3>${name}</h3>
-        <pre>${text}</pre>
-      </div>
-    `
-  );
+  const listings = sources.map(({ name, text }) => html`
+    <div>
+      <h3>${name}</h3>
+      <pre>${text}</pre>
+    </div>
+  `);
   return section(
     "repeat",
     "Reproduce this run",
@@ -27,14 +25,12 @@ export function renderReproduceSection(
 }
 
 export function renderFacts(facts: readonly (readonly [name: string, value: string])[]): Markup {
-  const items = facts.map(([name, value]) =>
-    html`
-      <div>
-        <dt>${capitalize(name)}</dt>
-        <dd>${value}</dd>
-      </div>
-    `
-  );
+  const items = facts.map(([name, value]) => html`
+    <div>
+      <dt>${capitalize(name)}</dt>
+      <dd>${value}</dd>
+    </div>
+  `);
   return html`<dl class="facts">${items}</dl>`;
 }
 

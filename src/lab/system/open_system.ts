@@ -58,26 +58,30 @@ async function startRun(
   let seq = 0;
   recorder.subscribe((_event, latest) => seq = latest);
   const record = nameEvents(recorder.see, (error) => errors.describe(error));
-  const host = await startHost(module, { ...options, params: structuredClone(params) }, {
-    onEvent(event) {
-      record(event);
-      measurements.eventKinds.add(event.kind);
-      errors.observe(event, seq);
-      invariants.observe(event, seq);
+  const host = await startHost(
+    module,
+    { ...options, params: structuredClone(params) },
+    {
+      onEvent(event) {
+        record(event);
+        measurements.eventKinds.add(event.kind);
+        errors.observe(event, seq);
+        invariants.observe(event, seq);
+      },
+      onMethods: (methods) => measurements.addMethods(methods),
+      onStrayError(error) {
+        if (strays.length === 0) strays.push(run ? traceWorkFailure(run, error) : { error });
+      },
+      onSimulation(resources, { mayCrash }) {
+        output.attach(resources);
+        resources.onDiskLoss = (actor, text) => {
+          const at = resources.world.now;
+          resources.afterInstantEvents(() => recorder.annotate(at, "lab.disk", { actor, text }));
+        };
+        invariants.keepsStates = mayCrash !== undefined;
+      },
     },
-    onMethods: (methods) => measurements.addMethods(methods),
-    onStrayError(error) {
-      if (strays.length === 0) strays.push(run ? traceWorkFailure(run, error) : { error });
-    },
-    onSimulation(resources, { mayCrash }) {
-      output.attach(resources);
-      resources.onDiskLoss = (actor, text) => {
-        const at = resources.world.now;
-        resources.afterInstantEvents(() => recorder.annotate(at, "lab.disk", { actor, text }));
-      };
-      invariants.keepsStates = mayCrash !== undefined;
-    },
-  }).catch((error) => {
+  ).catch((error) => {
     // What the actors have logged may explain the failure.
     if (output.hasOutput) recorder.abandonStart();
     throw explainFailedStart(error, modulePath);

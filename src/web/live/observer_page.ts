@@ -44,27 +44,30 @@ export async function openObserverPage(
 ): Promise<PageServer> {
   const probe = new LivenessProbe(() => system.ping());
   const sampler = new Sampler((find) => system.snapshot(find));
-  return await servePage({
-    get(path, query) {
-      if (path === "") return { status: 200, type: "text/html", text: html };
-      if (path === "keys") return readKeys(system, query);
-      if (path !== "update") return undefined;
-      const responding = probe.check();
-      const { sequence, snapshot } = sampler.poll(query.getAll("find"));
-      const isNew = snapshot !== undefined && query.get("after") !== String(sequence);
-      return json({ responding, sequence, ...isNew && { snapshot } } satisfies ObserverUpdate);
+  return await servePage(
+    {
+      get(path, query) {
+        if (path === "") return { status: 200, type: "text/html", text: html };
+        if (path === "keys") return readKeys(system, query);
+        if (path !== "update") return undefined;
+        const responding = probe.check();
+        const { sequence, snapshot } = sampler.poll(query.getAll("find"));
+        const isNew = snapshot !== undefined && query.get("after") !== String(sequence);
+        return json({ responding, sequence, ...isNew && { snapshot } } satisfies ObserverUpdate);
+      },
+      async post(path, actor) {
+        if (path !== "crash") return undefined;
+        try {
+          await system.crash(actor);
+          sampler.expire();
+          return json({});
+        } catch (error) {
+          return json({ error: toError(error).message });
+        }
+      },
     },
-    async post(path, actor) {
-      if (path !== "crash") return undefined;
-      try {
-        await system.crash(actor);
-        sampler.expire();
-        return json({});
-      } catch (error) {
-        return json({ error: toError(error).message });
-      }
-    },
-  }, { port, secret: randomBytes(16).toString("base64url") });
+    { port, secret: randomBytes(16).toString("base64url") },
+  );
 }
 
 /** The page can only read, even if the program allows changes. */

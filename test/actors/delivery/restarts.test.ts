@@ -33,9 +33,10 @@ for (const placement of ["local", "thread"]) {
     for (const bad of ["throw", "stop", "hang"]) {
       it(`a burst of tells that ${bad} counts as one restart, but its backoff grows`, async () => {
         const backoff = { min: 100, max: 30_000, randomFactor: 0 };
-        await using t = await start({ placement, backoff, handlerTimeout: 20 }, {
-          periodMs: 9_000,
-        });
+        await using t = await start(
+          { placement, backoff, handlerTimeout: 20 },
+          { periodMs: 9_000 },
+        );
         for (let i = 0; i < 6; i++) t.tell.add(bad);
         t.tell.add("good");
         await t.world.advance(8_000);

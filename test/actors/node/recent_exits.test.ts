@@ -37,11 +37,10 @@ describe("a cached exit reason", () => {
     assert.ok(remembered.kind === "error");
     const { error: brief } = remembered;
     assert.ok(brief instanceof NoProcError);
-    assert.deepEqual([brief.name, brief.message, brief.code], [
-      error.name,
-      error.message,
-      "noproc",
-    ]);
+    assert.deepEqual(
+      [brief.name, brief.message, brief.code],
+      [error.name, error.message, "noproc"],
+    );
     assert.deepEqual(Object.keys(brief), ["code"]);
     assert.equal(brief.cause, undefined);
     assert.ok(!brief.stack?.includes(" at "), brief.stack);

@@ -87,11 +87,10 @@ test("unnamed actors form one row per definition, which includes the exited acto
 
   const rows = await listRows(system);
   const [parent, group, ...members] = rows.slice(rows.findIndex(({ id }) => id === ref.id));
-  assert.deepEqual([group?.label, group?.depth, group?.handled], [
-    "receipt",
-    parent!.depth + 1,
-    100,
-  ]);
+  assert.deepEqual(
+    [group?.label, group?.depth, group?.handled],
+    ["receipt", parent!.depth + 1, 100],
+  );
   assert.deepEqual(group?.group, { running: 70, exited: 30, spawnedBy: "place() of checkout" });
   assert.match(group.source ?? "", /actor_table\.int\.test\.[jt]s:\d+$/);
   assert.deepEqual(members.map(({ isMember }) => isMember), Array(20).fill(true));

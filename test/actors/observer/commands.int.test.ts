@@ -41,9 +41,14 @@ test("a system listens only if the option or the environment enables the observe
 
 test("createSystem() rejects an invalid observe option", async () => {
   for (
-    const observe of ["yes", 1, {}, { storedKeys: true }, { name: "../shop" }, {
-      name: "x".repeat(41),
-    }]
+    const observe of [
+      "yes",
+      1,
+      {},
+      { storedKeys: true },
+      { name: "../shop" },
+      { name: "x".repeat(41) },
+    ]
   ) {
     await assert.rejects(createSystem({ observe } as never), { code: "invalid_option" });
   }

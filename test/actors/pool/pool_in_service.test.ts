@@ -49,10 +49,10 @@ test("while all threads are down, tasks wait, and rejections include the cause",
 test("createPool() resolves if the first thread starts, and rejects otherwise", async (t) => {
   await assert.rejects(archive(t, {}, 0), { code: "start_failed", message: /connection refused/ });
   const { world, pool, cues } = await archive(t, {}, 1);
-  assert.deepEqual([pool.state.kind, pool.state.cause?.message], [
-    "degraded",
-    "connection refused",
-  ]);
+  assert.deepEqual(
+    [pool.state.kind, pool.state.cause?.message],
+    ["degraded", "connection refused"],
+  );
   cues[CONNECTIONS] = 1;
   await world.advance(3_000);
   assert.equal(pool.state.kind, "up");

@@ -163,12 +163,13 @@ describe("a watch", () => {
       news.filter((one) => one.watch === watch).map((one) =>
         one.type === "snapshot" ? one.seq : [one.after, one.seq, one.type, one.item.name]
       );
-    assert.deepEqual(seen(1), [0, [0, 1, "added", "a"], [1, 2, "added", "b"], [
-      2,
-      3,
-      "removed",
-      "a",
-    ], [3, 4, "removed", "b"]]);
+    assert.deepEqual(seen(1), [
+      0,
+      [0, 1, "added", "a"],
+      [1, 2, "added", "b"],
+      [2, 3, "removed", "a"],
+      [3, 4, "removed", "b"],
+    ]);
     const some = [0, [0, 2, "added", "b"], [2, 4, "removed", "b"]];
     assert.deepEqual(seen(2), some);
     assert.deepEqual(seen(3), some);

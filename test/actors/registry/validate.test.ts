@@ -57,9 +57,12 @@ describe("registry input validation", () => {
 
   it("accepts queries by name, prefix and metadata, and names an invalid field", () => {
     for (
-      const good of [{}, { prefix: "" }, { name: "a", prefix: undefined }, {
-        meta: { a: "x", b: -0, c: false },
-      }]
+      const good of [
+        {},
+        { prefix: "" },
+        { name: "a", prefix: undefined },
+        { meta: { a: "x", b: -0, c: false } },
+      ]
     ) {
       checkQuery(good);
     }

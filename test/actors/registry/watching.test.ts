@@ -222,9 +222,10 @@ describe("registry.changes()", () => {
     const full = new World();
     const controller = new AbortController();
     const told: string[] = [];
-    const changes = full.world.client.view(full.world.sender()).changes({}, {
-      signal: controller.signal,
-    });
+    const changes = full.world.client.view(full.world.sender()).changes(
+      {},
+      { signal: controller.signal },
+    );
     assert.equal(full.world.client.watches.size, 0, "nothing is watched before the loop begins");
     const looping = loop(changes, told);
     full.snapshot([name(1)]);

@@ -317,10 +317,13 @@ describe("quit", () => {
   function attach({ isLast = false, ...interactive }: { isLast?: boolean; answer?: string }) {
     const stopped: string[] = [];
     const questions: string[] = [];
-    const terminal = openConsole({}, {
-      guest: { cluster: "lab", peer: "peer-2" },
-      faultCommands: { stop: (id: string) => (stopped.push(id), Promise.resolve(isLast)) },
-    });
+    const terminal = openConsole(
+      {},
+      {
+        guest: { cluster: "lab", peer: "peer-2" },
+        faultCommands: { stop: (id: string) => (stopped.push(id), Promise.resolve(isLast)) },
+      },
+    );
     if ("answer" in interactive) {
       terminal.session.ask = (text) => (questions.push(text), Promise.resolve(interactive.answer));
     }

@@ -156,11 +156,11 @@ test("get prefers the holder of a search result, but insists on the holder after
     return Promise.reject(Object.assign(new Error("planted"), { code: "not_a_holder" }));
   };
   await runAtPeer("get 1", { download });
-  assert.deepEqual(asked.splice(0), [["aa", "peer-2", true], ["a.txt", "peer-2", true], [
-    "aa",
-    "any",
-    true,
-  ]]);
+  assert.deepEqual(asked.splice(0), [
+    ["aa", "peer-2", true],
+    ["a.txt", "peer-2", true],
+    ["aa", "any", true],
+  ]);
   await runAtPeer("get 1 from 2", { download });
   assert.deepEqual(asked, [["aa", "peer-2", false], ["a.txt", "peer-2", false]]);
 });

@@ -130,10 +130,7 @@ describe("the control socket", () => {
     const codes = answers.map(({ id, error }) => [id, error?.code]).sort();
     assert.deepEqual(
       codes,
-      [[null, -32700], [1, -32600], [2, -32601], [3, -32000], [
-        4,
-        undefined,
-      ]].sort(),
+      [[null, -32700], [1, -32600], [2, -32601], [3, -32000], [4, undefined]].sort(),
     );
   });
 
@@ -266,11 +263,10 @@ describe("the wire protocol", () => {
     const lines = new LineSplitter(100);
     const bytes = new TextEncoder().encode("é\r\n\nzwei\ndr");
     const seen = [...bytes].flatMap((byte) => lines.push(Uint8Array.of(byte)));
-    assert.deepEqual([...seen, ...lines.push(new TextEncoder().encode("ei\n"))], [
-      "é",
-      "zwei",
-      "drei",
-    ]);
+    assert.deepEqual(
+      [...seen, ...lines.push(new TextEncoder().encode("ei\n"))],
+      ["é", "zwei", "drei"],
+    );
     assert.throws(() => lines.push(new Uint8Array(101).fill(65)), RangeError);
   });
 

@@ -46,9 +46,12 @@ test("the control socket keeps all released method names", () => {
 
 test("arguments are sent by name and reach the member in their original positions", async () => {
   const { ask, sent, called } = ends();
-  await createRemoteProxy("faultCommands", ask).link("peer-1", "peer-2", { delay: 5 }, {
-    forMs: 9,
-  });
+  await createRemoteProxy("faultCommands", ask).link(
+    "peer-1",
+    "peer-2",
+    { delay: 5 },
+    { forMs: 9 },
+  );
   await createRemoteProxy("faultCommands", ask).crash("peer-1", undefined, { hold: true });
   await createRemoteProxy("cluster", ask).restart(3);
   assert.deepEqual(sent, [

@@ -83,10 +83,10 @@ describe("display width", () => {
 
 describe("formatTable()", () => {
   it("aligns columns that hold wide characters and colours, without trailing spaces", () => {
-    const table = formatTable(["name", { title: "size", align: "right" }, "at"], [
-      ["報告.txt", "5 B", "peer-1"],
-      ["\x1b[1ma\x1b[22m", "10 KiB", ""],
-    ]);
+    const table = formatTable(
+      ["name", { title: "size", align: "right" }, "at"],
+      [["報告.txt", "5 B", "peer-1"], ["\x1b[1ma\x1b[22m", "10 KiB", ""]],
+    );
     assert.equal(
       table,
       "NAME        SIZE  AT\n報告.txt     5 B  peer-1\n\x1b[1ma\x1b[22m         10 KiB",

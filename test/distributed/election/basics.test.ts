@@ -129,11 +129,10 @@ test("6: a peer in any role grants a vote for a higher epoch unless it has promi
     reach(peer);
     assert.equal(peer.state.role, role);
     receive(peer, "c", { kind: "VOTE", epoch: 9 });
-    assert.deepEqual([peer.state.role, peer.state.epoch, peer.state.votedFor], [
-      "follower",
-      9,
-      "c",
-    ]);
+    assert.deepEqual(
+      [peer.state.role, peer.state.epoch, peer.state.votedFor],
+      ["follower", 9, "c"],
+    );
     assert.equal(sentAfterWrite(peer).length, 1);
   }
 });
@@ -158,11 +157,10 @@ test("8: every role steps down for a higher epoch and forgets its tracker", () =
   const tracker = bootedPeer("a", ABC);
   makeTracker(tracker, ["b"]);
   receive(tracker, "b", { kind: "HB_R", epoch: 1, myEpoch: 4 });
-  assert.deepEqual([tracker.state.role, tracker.state.epoch, tracker.state.tracker], [
-    "follower",
-    4,
-    undefined,
-  ]);
+  assert.deepEqual(
+    [tracker.state.role, tracker.state.epoch, tracker.state.tracker],
+    ["follower", 4, undefined],
+  );
   assert.ok(tracker.effects.some((effect) => effect.kind === "unregister" && effect.epoch === 1));
 
   const candidate = bootedPeer("a", ABC);
@@ -180,11 +178,10 @@ test("9: a candidate follows the tracker of its epoch, and keeps its vote", () =
   const peer = bootedPeer("a", ABC);
   makeCandidate(peer, ["b"]);
   receive(peer, "c", { kind: "HB", epoch: 1 });
-  assert.deepEqual([peer.state.role, peer.state.tracker, peer.state.votedFor], [
-    "follower",
-    "c",
-    "a",
-  ]);
+  assert.deepEqual(
+    [peer.state.role, peer.state.tracker, peer.state.votedFor],
+    ["follower", "c", "a"],
+  );
 });
 
 test("10: a single peer elects itself at once", () => {

@@ -362,11 +362,10 @@ test("a tracker emits voters_missing after three seconds of silence, and again w
   for (let i = 0; i < 100; i++) beat(["b"]);
   for (let i = 0; i < 100; i++) beat(["b", "c"]);
   const event = { kind: "voters_missing", epoch: 1 };
-  assert.deepEqual(told, [{ ...event, missing: ["c"], spare: 0 }, {
-    ...event,
-    missing: [],
-    spare: 1,
-  }]);
+  assert.deepEqual(told, [
+    { ...event, missing: ["c"], spare: 0 },
+    { ...event, missing: [], spare: 1 },
+  ]);
 });
 
 test("a forced voter set is persisted with its epoch and spreads to other peers", () => {
@@ -374,11 +373,10 @@ test("a forced voter set is persisted with its epoch and spreads to other peers"
   const voters = ["a", "b#2"];
   feed(a, { kind: "force", epoch: 1_004, voters });
   const config = { epoch: 1_004, version: 1, voters };
-  assert.deepEqual([a.record.epoch, a.record.votedFor, a.record.config], [
-    1_004,
-    undefined,
-    config,
-  ]);
+  assert.deepEqual(
+    [a.record.epoch, a.record.votedFor, a.record.config],
+    [1_004, undefined, config],
+  );
   const forced = { kind: "config_forced", epoch: 1_004, version: 1, voters, before: ABC };
   assert.deepEqual(traced(a, "config_forced"), [forced]);
   const c = bootedPeer("c", ABC, { epoch: 4 });

@@ -63,9 +63,10 @@ describe("a Voter that writes its votes", () => {
     const host = await ScriptedVoter.boot();
     host.step({}, ...[1, 2, 3].map(persistVote));
     for (const error of [DISK_FULL, DISK_FULL, undefined]) await host.finishWrite(error);
-    assert.deepEqual(host.listEvents("election.disk"), [{ peer: "a", error: "ENOSPC" }, {
-      peer: "a",
-    }]);
+    assert.deepEqual(host.listEvents("election.disk"), [
+      { peer: "a", error: "ENOSPC" },
+      { peer: "a" },
+    ]);
   });
 
   it("reports a vote that outlasts the election timeout, until another vote is fast", async () => {

@@ -82,10 +82,10 @@ describe("a transaction of run", () => {
       },
     }));
     await key.ref.ask.start();
-    assert.deepEqual([await key.statusAfter(500), await key.statusAfter(9_000)], [
-      "failing",
-      "later",
-    ]);
+    assert.deepEqual(
+      [await key.statusAfter(500), await key.statusAfter(9_000)],
+      ["failing", "later"],
+    );
   });
 });
 

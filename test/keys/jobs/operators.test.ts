@@ -49,13 +49,16 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       ]);
       assert.deepEqual(await logAfter(2_000), []);
       const [x, y, z] = (await stored.get("a")).jobs[0].first;
-      assert.deepEqual([x.attempts, x.error, y.attempts, z.input], [1, "Error: down", 0, {
-        name: "z",
-      }]);
-      assert.deepEqual([
-        await stored.retry("a", y.idempotencyKey),
-        await stored.discard("a", "0-0"),
-      ], [0, 0]);
+      assert.deepEqual(
+        [x.attempts, x.error, y.attempts, z.input],
+        [1, "Error: down", 0, {
+          name: "z",
+        }],
+      );
+      assert.deepEqual(
+        [await stored.retry("a", y.idempotencyKey), await stored.discard("a", "0-0")],
+        [0, 0],
+      );
       assert.equal(await stored.retry("a", x.idempotencyKey), 1);
       assert.deepEqual(await logAfter(2_000), ["done x"]);
       assert.equal(await stored.discard("a", y.idempotencyKey), 1);

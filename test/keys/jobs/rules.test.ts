@@ -59,11 +59,10 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       await ask.start({ name: "spent", failures: 2 });
       await ask.start({ name: "slow", ms: 4_000, ignoresSignal: true });
       const [refused, spent, slow, ...rest] = await logAfter(30_000);
-      assert.deepEqual([refused, spent, rest], [
-        "failed refused: declined",
-        "failed spent: down",
-        [],
-      ]);
+      assert.deepEqual(
+        [refused, spent, rest],
+        ["failed refused: declined", "failed spent: down", []],
+      );
       assert.match(slow, /^failed slow: .* timed out after 3000 ms/);
       assert.deepEqual(names("run"), ["refused", "spent", "spent", "slow", "slow"]);
       assert.deepEqual(names("abort"), ["slow", "slow"]);

@@ -106,10 +106,10 @@ export function describeJobs(open): void {
       (await app.stored.get(ODD_KEY)).messages[0].error,
       'job "other": RefusedError: declined',
     );
-    assert.deepEqual([await app.ask.cancel(1), await app.ask.cancel(1, { abort: true })], [
-      false,
-      true,
-    ]);
+    assert.deepEqual(
+      [await app.ask.cancel(1), await app.ask.cancel(1, { abort: true })],
+      [false, true],
+    );
     assert.deepEqual(await app.logOf(1), ["done next"]);
   });
 

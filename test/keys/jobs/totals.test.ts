@@ -33,9 +33,8 @@ test("the totals keep queues apart, and limit the number of names", () => {
   add("mail");
   const totals = counts.list();
   assert.deepEqual(totals.slice(0, 2).map(({ finished }) => finished), [1, 2]);
-  assert.deepEqual([totals.length, totals.at(-1).job, totals.at(-1).waitMs], [
-    257,
-    "(other)",
-    1_492,
-  ]);
+  assert.deepEqual(
+    [totals.length, totals.at(-1).job, totals.at(-1).waitMs],
+    [257, "(other)", 1_492],
+  );
 });

@@ -39,9 +39,10 @@ for (const [title, storage] of Object.entries(STORAGES)) {
       await using app = await openInboxes(storage(), { onRun: failOnBad, maxAttempts: 4 });
       await app.post("a", [1, 2, "bad", 3]);
       await app.post("b", [4]);
-      assert.deepEqual([await app.readAfter(5_000, "a"), await app.readAfter(0, "b")], [[1, 2], [
-        4,
-      ]]);
+      assert.deepEqual(
+        [await app.readAfter(5_000, "a"), await app.readAfter(0, "b")],
+        [[1, 2], [4]],
+      );
       const [{ key, attempts, error }] = (await app.statusAt("a")).failingMessages.examples;
       assert.deepEqual([key, attempts, /bad item/.test(error)], ["a", 3, true]);
       assert.deepEqual(await app.readAfter(3_000, "a"), [1, 2, 3]);
@@ -143,10 +144,10 @@ for (const [title, storage] of Object.entries(STORAGES)) {
         await app.world.advance(100);
       }
       await app.post("a", [1, 2]);
-      assert.deepEqual([await app.readAfter(5_000, "a"), app.failures], [
-        ["slow", "told", 1, 2],
-        [],
-      ]);
+      assert.deepEqual(
+        [await app.readAfter(5_000, "a"), app.failures],
+        [["slow", "told", 1, 2], []],
+      );
     });
 
     test("reach a sibling child, even a stopped one, but no other database", async () => {

@@ -58,10 +58,10 @@ for (const [where, setup] of Object.entries(SETUPS)) {
         assert.equal(app.started.tells, 18);
         if (setup().storage) {
           const { shed, timedOut } = (await keyedStatus(app.world.registry, "job")).durable;
-          assert.deepEqual([shed, timedOut], [
-            outcomes["overloaded no"],
-            outcomes["timeout maybe"],
-          ]);
+          assert.deepEqual(
+            [shed, timedOut],
+            [outcomes["overloaded no"], outcomes["timeout maybe"]],
+          );
         }
         await app.world.advance(5_500);
         assert.deepEqual(await app.load(49, 0, () => app.job().ask.work(100)), { ok: 49 });

@@ -33,10 +33,10 @@ for (const concurrency of [1, Infinity]) {
       await app.ask.start({ name: "x", ...FAILS_ONCE });
       const job = await findFirstJob(app);
       await app.control.pause();
-      assert.deepEqual([await app.stored.retry("a", job), await app.stored.retry("a", job)], [
-        1,
-        0,
-      ]);
+      assert.deepEqual(
+        [await app.stored.retry("a", job), await app.stored.retry("a", job)],
+        [1, 0],
+      );
       await app.control.resume();
       assert.deepEqual(await app.runsAfter(2_000), ["x", "x"]);
       assert.deepEqual(await app.runsAfter(100_000), ["x", "x"]);

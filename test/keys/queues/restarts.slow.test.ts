@@ -19,9 +19,11 @@ test("a queue wakes after a crash although its only job waits for a late key", a
 });
 
 test("ready keys that wait for a slot do not delay the move of their queue", async () => {
-  await using app = await openMailer(SETTINGS["on replicas"], { rate: { max: 1, per: 12_000 } }, {
-    startMs: 1_000,
-  });
+  await using app = await openMailer(
+    SETTINGS["on replicas"],
+    { rate: { max: 1, per: 12_000 } },
+    { startMs: 1_000 },
+  );
   const { world } = app;
   const keys = [..."abcd"];
   await app.control.pause();

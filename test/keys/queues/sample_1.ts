@@ -259,10 +259,8 @@ export const SAMPLE_ENTRIES = [
 ];
 
 /** The name, key, status, due time and body of each message. */
-export const SAMPLE_MESSAGES = [["/jobs/mailer", "ada", "delayed", 1600000000706, {}], [
-  "mail",
-  "queue",
-  "delayed",
-  1600000062247,
-  { "method": "beacon", "args": [] },
-], ["mail", "queue", "delayed", 1600000061008, { "method": "beacon", "args": [] }]];
+export const SAMPLE_MESSAGES = [
+  ["/jobs/mailer", "ada", "delayed", 1600000000706, {}],
+  ["mail", "queue", "delayed", 1600000062247, { "method": "beacon", "args": [] }],
+  ["mail", "queue", "delayed", 1600000061008, { "method": "beacon", "args": [] }],
+];

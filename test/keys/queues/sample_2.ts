@@ -16,34 +16,40 @@ export const SAMPLE_STATE = {
 };
 
 export const SAMPLE_COLLECTIONS = {
-  "tickets": [['g"busy"000000lfls0000000200000002', {
-    "job": "work",
-    "position": "00000002",
-    "idempotencyKey": "00000002",
-    "due": 1000000,
-    "group": "busy",
-    "cost": 1,
-    "key": "app/a",
-  }], ['g"quiet"000000lfls0000000300000003', {
-    "job": "work",
-    "position": "00000003",
-    "idempotencyKey": "00000003",
-    "due": 1000000,
-    "group": "quiet",
-    "cost": 1,
-    "key": "app/a",
-  }]],
-  "groups": [['g"busy"', {
-    "starts": [],
-    "heldUntil": 0,
-    "finish": 1,
-    "turn": { "id": "3ff0000000000000000000lflv", "tag": 1, "isSlow": false },
-  }], ['g"quiet"', {
-    "starts": [],
-    "heldUntil": 0,
-    "finish": 0,
-    "turn": { "id": "3ff0000000000000000000lflw", "tag": 1, "isSlow": false, "isIdle": true },
-  }]],
+  "tickets": [
+    ['g"busy"000000lfls0000000200000002', {
+      "job": "work",
+      "position": "00000002",
+      "idempotencyKey": "00000002",
+      "due": 1000000,
+      "group": "busy",
+      "cost": 1,
+      "key": "app/a",
+    }],
+    ['g"quiet"000000lfls0000000300000003', {
+      "job": "work",
+      "position": "00000003",
+      "idempotencyKey": "00000003",
+      "due": 1000000,
+      "group": "quiet",
+      "cost": 1,
+      "key": "app/a",
+    }],
+  ],
+  "groups": [
+    ['g"busy"', {
+      "starts": [],
+      "heldUntil": 0,
+      "finish": 1,
+      "turn": { "id": "3ff0000000000000000000lflv", "tag": 1, "isSlow": false },
+    }],
+    ['g"quiet"', {
+      "starts": [],
+      "heldUntil": 0,
+      "finish": 0,
+      "turn": { "id": "3ff0000000000000000000lflw", "tag": 1, "isSlow": false, "isIdle": true },
+    }],
+  ],
   "turns": [["3ff0000000000000000000lflv", 'g"busy"']],
   "idleTurns": [["3ff0000000000000000000lflw", 'g"quiet"']],
   "places": [[1000002, {

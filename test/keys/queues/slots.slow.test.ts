@@ -51,9 +51,10 @@ test("resume() ends a retryAfter permanently, even if a crash has delayed its re
 });
 
 test("each group keeps its rate if there are more groups than the queue holds in memory", async () => {
-  await using app = await open({ perGroup: { rate: { max: 1, per: 60_000 } } }, {
-    hasGroups: true,
-  });
+  await using app = await open(
+    { perGroup: { rate: { max: 1, per: 60_000 } } },
+    { hasGroups: true },
+  );
   const jobs = Array.from({ length: 1_100 }, (_, group) => ({ name: group, group }));
   await app.ask.start(...jobs);
   assert.equal((await app.runsAfter(10_000)).length, 1_100);

@@ -86,10 +86,14 @@ test("a queue runs the waiting, offered and running jobs of release 0.1.0", asyn
 });
 
 test("a queue orders the attempts of keys on worker threads", async () => {
-  await using system = await start(":memory:", { concurrency: 1 }, {
-    start: fromModule(moduleUrl("./mailer.ts", import.meta.url), "mailer"),
-    placement: { pool: "keys" },
-  });
+  await using system = await start(
+    ":memory:",
+    { concurrency: 1 },
+    {
+      start: fromModule(moduleUrl("./mailer.ts", import.meta.url), "mailer"),
+      placement: { pool: "keys" },
+    },
+  );
   const control = queueControl(system.registry, "mail");
   const finished = waitForRuns(system, 4);
   await control.pause();

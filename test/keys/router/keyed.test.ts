@@ -377,9 +377,13 @@ describe("keyed()", () => {
   it("rejects invalid options, and a call without a key", async () => {
     const start = defineCart([]);
     for (
-      const wrong of [{ name: "a/b" }, { idleTimeout: -1 }, { maxActive: 0 }, { args: 1 }, {
-        restart: "permanent",
-      }]
+      const wrong of [
+        { name: "a/b" },
+        { idleTimeout: -1 },
+        { maxActive: 0 },
+        { args: 1 },
+        { restart: "permanent" },
+      ]
     ) {
       const message = new RegExp(Object.keys(wrong).join());
       assert.throws(() => keyed({ name: "cart", start, ...wrong as object }), { message });

@@ -8,13 +8,16 @@ const id = fc.constantFrom<string | number>(
 );
 const json = fc.oneof(fc.nat(99), fc.constantFrom(null, false, "", { list: ["é\0"] }));
 const name = fc.constantFrom("x", "x", "y\\");
-const range = fc.record({
-  prefix: fc.constantFrom("", "a"),
-  after: id,
-  before: id,
-  reverse: fc.boolean(),
-  limit: fc.nat(3),
-}, { requiredKeys: [] });
+const range = fc.record(
+  {
+    prefix: fc.constantFrom("", "a"),
+    after: id,
+    before: id,
+    reverse: fc.boolean(),
+    limit: fc.nat(3),
+  },
+  { requiredKeys: [] },
+);
 
 const step = (weight: number, kind: string, ...args: fc.Arbitrary<unknown>[]) => (
   { weight, arbitrary: fc.tuple(fc.constant(kind), ...args) }

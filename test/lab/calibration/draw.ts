@@ -79,9 +79,10 @@ export function drawEffect(dice: Dice, subject: Subject): Fault {
     { do: "slow", by: delays.event },
     {
       do: "disk",
-      ...dice.pick({ fault: "slow", by: delays.disk }, {
-        fault: dice.pick("fail", "full", "stall"),
-      }),
+      ...dice.pick(
+        { fault: "slow", by: delays.disk },
+        { fault: dice.pick("fail", "full", "stall") },
+      ),
     },
   ];
   if (subject !== "threads") {

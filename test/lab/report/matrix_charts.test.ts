@@ -28,9 +28,10 @@ function render(rows: MatrixRow[], more: Partial<Matrix> = {}): string {
 function renderLines(lines: Cell[][], unit: Unit = "ms"): string {
   const rows = lines.flatMap((cells, line) =>
     cells.map((cell, i) =>
-      createRow({ "params.algorithm": `a${line}`, "params.nodes": String(i + 1) }, {
-        measured: { "failover.p90": { ...cell, letters: "" } },
-      })
+      createRow(
+        { "params.algorithm": `a${line}`, "params.nodes": String(i + 1) },
+        { measured: { "failover.p90": { ...cell, letters: "" } } },
+      )
     )
   );
   return render(rows, { measure: [{ stat: "failover.p90", unit }] });
@@ -74,9 +75,10 @@ test("an error bar that reaches 0 stops at the bottom of a logarithmic axis", ()
 });
 
 test("a chart has titles in words, and states its runs and its missing error bars", () => {
-  const text = renderLines([[{ value: 1, sampledRuns: 7, noInterval: "too few runs" }, {
-    value: 2,
-  }]]);
+  const text = renderLines([[
+    { value: 1, sampledRuns: 7, noInterval: "too few runs" },
+    { value: 2 },
+  ]]);
   const labels = [
     "90th percentile of failover time",
     "Time (ms)",
@@ -211,10 +213,10 @@ test("a metric that is constant in each setting gets no distribution chart", () 
 
 test("the CSV of a matrix chart has each sample with its seed and setting", () => {
   const rows = [3, 5].map((peers) =>
-    createRow({ peers: String(peers) }, {
-      median: { value: 1, letters: "" },
-      results: [sampleResult("7", 1_000 * peers)],
-    })
+    createRow(
+      { peers: String(peers) },
+      { median: { value: 1, letters: "" }, results: [sampleResult("7", 1_000 * peers)] },
+    )
   );
   const [chart] = renderTrendPanels(
     { v: 1, scenario: "s", planned: 2, impossible: [], rows },

@@ -48,13 +48,10 @@ test("the metrics of a matrix setting pool all of its runs", () => {
     run(2, [600], 0, 600, 10_000),
   ]]);
   const { failovers, median, p90, needless, unavailable } = row!;
-  assert.deepEqual([failovers, median.value, p90.value, needless.value, unavailable.value], [
-    3,
-    200,
-    520,
-    6,
-    0.03,
-  ]);
+  assert.deepEqual(
+    [failovers, median.value, p90.value, needless.value, unavailable.value],
+    [3, 200, 520, 6, 0.03],
+  );
 });
 
 test("significantly different settings share no letter, and a setting without failovers has no value", () => {
@@ -74,10 +71,10 @@ test("a longer tail is significant at the 90th percentile but not at the median"
   const tailed = (key: string, tail: number) =>
     runs(key, 60, (u) => [0, 1, 2, 3].map((i) => 100 + 50 * u(i) + (u(i) > 0.75 ? tail : 0)));
   const rows = computeMatrixFigures([tailed("a", 0), tailed("b", 500)]);
-  assert.deepEqual(rows.map(({ median, p90 }) => [median.letters, p90.letters]), [["a", "a"], [
-    "a",
-    "b",
-  ]]);
+  assert.deepEqual(rows.map(({ median, p90 }) => [median.letters, p90.letters]), [
+    ["a", "a"],
+    ["a", "b"],
+  ]);
 });
 
 test("identical settings differ in at most 5% of tables, even with correlated failovers in a run", () => {

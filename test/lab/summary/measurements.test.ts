@@ -124,10 +124,10 @@ describe("a user's own samples", () => {
 
   it("are suggested for a misspelled name", () => {
     const { verdict, message } = judge(runs, "hosp.sum", "< 100");
-    assert.deepEqual([verdict, message], [
-      "inconclusive",
-      'unknown statistic "hosp.sum" - did you mean "hops"?',
-    ]);
+    assert.deepEqual(
+      [verdict, message],
+      ["inconclusive", 'unknown statistic "hosp.sum" - did you mean "hops"?'],
+    );
     const { n, value } = summarise(runs, {}, ["hosp.sum"]).measured![0]!;
     assert.deepEqual([n, value], [0, undefined]);
     assert.throws(() => compare(runs, runs, { metric: "hosp" }), /Did you mean "hops"/);
@@ -158,13 +158,10 @@ describe("an unfinished sample", () => {
 
   it("makes only the statistics that depend on it lower bounds", () => {
     const { failover: { all }, worst } = summarise(runs);
-    assert.deepEqual([all!.n, all!.unfinished, all!.p50, all!.max, all!.ci], [
-      5,
-      1,
-      120,
-      1_500,
-      undefined,
-    ]);
+    assert.deepEqual(
+      [all!.n, all!.unfinished, all!.p50, all!.max, all!.ci],
+      [5, 1, 120, 1_500, undefined],
+    );
     assert.deepEqual(all!.lowerBounds, ["mean", "p90", "max"]);
     assert.equal(worst, "5");
   });

@@ -167,8 +167,10 @@ describe("summarise()", () => {
     } as const;
     const of = (passed: number): Summary =>
       summarise(
-        Array.from({ length: 30 }, (_, i) =>
-          result(i, [], i < passed ? {} : { verdict: "inconclusive", checks: [why] })),
+        Array.from(
+          { length: 30 },
+          (_, i) => result(i, [], i < passed ? {} : { verdict: "inconclusive", checks: [why] }),
+        ),
       );
     assert.deepEqual([2, 15, 16].map((passed) => of(passed).verdict), [
       "inconclusive",

@@ -43,9 +43,10 @@ test("a matrix ranks a selected mean by the mean, even if the medians are equal"
       { length: 10 },
       (_, seed) => result(seed, [100, 100, worst].map((ms) => failover(ms))),
     );
-  const figures = computeMatrixFigures([withWorst(700), withWorst(100)], [
-    parseStat("failover.mean"),
-  ]);
+  const figures = computeMatrixFigures(
+    [withWorst(700), withWorst(100)],
+    [parseStat("failover.mean")],
+  );
   const cells = figures.map(({ measured }) => measured["failover.mean"]);
   assert.deepEqual(cells.map(({ value, letters }) => [value, letters]), [[300, "b"], [100, "a"]]);
 });

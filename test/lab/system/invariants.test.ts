@@ -54,10 +54,10 @@ test("the state of a crashed actor does not count", async () => {
 
 test("an invariant that saw no state is inconclusive", async () => {
   const result = await runSystem(RING, "params: { isSilent: true }\nexpect: { allow: [named] }");
-  assert.deepEqual([result.verdict, verdictsOf(result)["oneToken"]], [
-    "inconclusive",
-    "inconclusive",
-  ]);
+  assert.deepEqual(
+    [result.verdict, verdictsOf(result)["oneToken"]],
+    ["inconclusive", "inconclusive"],
+  );
 });
 
 test("an invariant takes no time limit", async () => {

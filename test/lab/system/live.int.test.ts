@@ -23,10 +23,10 @@ quiet: 60s
 test("a live run of a system has its latency, and the messages of a simulation", async (t) => {
   const { schedule } = await parseScenario(SCENARIO, { folder: "." });
   const simulated = await runSchedule(schedule, { seed: 1, mode: "sim" });
-  const live = await runSchedule({ ...schedule, params: { blocksMs: 100 } }, {
-    seed: 1,
-    mode: "live",
-  });
+  const live = await runSchedule(
+    { ...schedule, params: { blocksMs: 100 } },
+    { seed: 1, mode: "live" },
+  );
   assert.deepEqual([simulated.verdict, live.verdict], ["pass", "pass"]);
 
   await t.test("each direction of each link is delayed", () => {

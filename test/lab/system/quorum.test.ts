@@ -34,9 +34,10 @@ const CRASH_D = "[{ at: 400ms, do: crash, who: d, stay: true }]";
 
 test("a leader without a quorum counts as a second leader, but not as a split brain", async () => {
   const { samples, notes } = await run(undefined, CRASH_D);
-  assert.deepEqual([samples["several-leaders"]!.values, samples["split-brain"]!.values], [[400], [
-    0,
-  ]]);
+  assert.deepEqual(
+    [samples["several-leaders"]!.values, samples["split-brain"]!.values],
+    [[400], [0]],
+  );
   assert.match(notes, /several members claimed to lead at once, for 400 ms/);
   assert.doesNotMatch(notes, /served/);
 });

@@ -61,10 +61,13 @@ test("only the changed chunks of a large file are downloaded, and none after a r
   await world.rename("d/film", "d/movie");
   await world.rename("d/note", "d/memo");
   const { files, bytes: came, deleted } = await peer.downloadFolder("d", { replace: true });
-  assert.deepEqual([files, came, deleted, Object.keys(world.downloads())], [2, 0, undefined, [
-    "d/memo",
-    "d/movie",
-  ]]);
+  assert.deepEqual(
+    [files, came, deleted, Object.keys(world.downloads())],
+    [2, 0, undefined, [
+      "d/memo",
+      "d/movie",
+    ]],
+  );
   await world.rename("d", "e");
   assert.deepEqual((await peer.download("e/movie")).from, {});
 });
@@ -103,11 +106,17 @@ test("a followed folder stays in sync across restarts until unfollow()", async (
   await cluster.disk(2).direct.remove(world.got("d/unwanted"));
   for (const name of ["d/a", "d/mine", "d/new"]) world.save(name, "2");
   await world.pass(5_000);
-  assert.deepEqual([named, await notes()], [["d/mine"], [[
-    "d",
-    true,
-    "1 file edited locally, 1 file deleted locally",
-  ]]]);
+  assert.deepEqual(
+    [named, await notes()],
+    [
+      ["d/mine"],
+      [[
+        "d",
+        true,
+        "1 file edited locally, 1 file deleted locally",
+      ]],
+    ],
+  );
 
   await cluster.crash(2);
   await cluster.disk(1).direct.remove(world.own("d/b"));
@@ -117,11 +126,10 @@ test("a followed folder stays in sync across restarts until unfollow()", async (
   assert.deepEqual([world.downloads(), world.deleted()], [now, ["d/a: 1", "d/b: b"]]);
   assert.equal(await cluster.disk(2).direct.stat(world.got("d/sub")), undefined);
 
-  assert.deepEqual([await peer.unfollow("d/"), await peer.unfollow("d"), await notes()], [
-    true,
-    false,
-    [],
-  ]);
+  assert.deepEqual(
+    [await peer.unfollow("d/"), await peer.unfollow("d"), await notes()],
+    [true, false, []],
+  );
   await cluster.restart(2);
   world.save("d/a", "3");
   await world.pass(15_000);
@@ -251,10 +259,10 @@ for (
     await world.pass(10_000);
     for (const other of more) world.save(other, other);
     await world.pass(20_000);
-    assert.deepEqual([Object.values(world.downloads()).sort(), world.deleted()], [
-      [...more, "first", "second"],
-      [],
-    ]);
+    assert.deepEqual(
+      [Object.values(world.downloads()).sort(), world.deleted()],
+      [[...more, "first", "second"], []],
+    );
   });
 }
 
@@ -266,9 +274,12 @@ test("a numbered copy is tracked by its original name, even beside two owners of
   await world.pass(10_000);
   await world.cluster.disk(3).direct.remove(world.own("d/c.txt", 3));
   await world.pass(10_000);
-  assert.deepEqual([world.downloads(), world.deleted()], [{ "d/c.txt": "first" }, [
-    "d/c (2).txt: second",
-  ]]);
+  assert.deepEqual(
+    [world.downloads(), world.deleted()],
+    [{ "d/c.txt": "first" }, [
+      "d/c (2).txt: second",
+    ]],
+  );
 });
 
 test("a follower of one peer's folder applies its deletions and reports its absence", async () => {
@@ -284,11 +295,10 @@ test("a follower of one peer's folder applies its deletions and reports its abse
   await cluster.disk(1).direct.remove(world.own("d/a"));
   await world.rename("d/sub", "d/moved");
   await world.pass(10_000);
-  assert.deepEqual([world.downloads(), world.deleted(), await note()], [
-    { "d/b": "b", "d/b (2)": "other", "d/moved/c": "c" },
-    ["d/a: a"],
-    "up to date",
-  ]);
+  assert.deepEqual(
+    [world.downloads(), world.deleted(), await note()],
+    [{ "d/b": "b", "d/b (2)": "other", "d/moved/c": "c" }, ["d/a: a"], "up to date"],
+  );
   await cluster.crash(1, "terminate", { hold: true });
   await world.pass(20_000);
   assert.equal(await note(), "peer-1 is unavailable or does not share the folder");

@@ -156,11 +156,10 @@ test("a three-peer cluster that is reused between tests", async (t) => {
     rmSync(join(cluster.folders(1).shared, "old.txt"));
     test.share("peer-1", "new.txt", "new");
     const { added, removed, files } = await cluster.peer(1).refresh();
-    assert.deepEqual([added, removed, files.map(({ name }) => name)], [
-      ["new.txt"],
-      ["old.txt"],
-      ["new.txt"],
-    ]);
+    assert.deepEqual(
+      [added, removed, files.map(({ name }) => name)],
+      [["new.txt"], ["old.txt"], ["new.txt"]],
+    );
     assert.deepEqual((await cluster.peer(2).network()).map(({ name }) => name), ["new.txt"]);
   });
 

@@ -90,11 +90,11 @@ test("a three-peer cluster that is reused between tests", async (t) => {
       // From whoever downloaded it as well.
       await cluster.peer(3).download("f/run.sh", { holder: "peer-1" });
       for (
-        const [peer, name, seconds] of [[1, "f/run.sh", 0], [1, "f/large.bin", 1], [
-          3,
-          "f/run.sh",
-          0,
-        ]] as const
+        const [peer, name, seconds] of [
+          [1, "f/run.sh", 0],
+          [1, "f/large.bin", 1],
+          [3, "f/run.sh", 0],
+        ] as const
       ) {
         const { mode, mtimeMs } = statSync(join(cluster.folders(peer).downloads, name));
         assert.deepEqual(
@@ -315,10 +315,10 @@ test("the download limit applies to a folder of small files", async () => {
 
 test("queued downloads start by priority and obey the limits", async () => {
   const files = { "a": bytes(2 * MIB, 1), "b": bytes(2 * MIB, 2), "c": bytes(2 * MIB, 3) };
-  await using test = await testCluster({ "peer-2": files }, {
-    peers: 2,
-    limits: { downloads: 1, downBytesPerSecond: MIB / 2 },
-  });
+  await using test = await testCluster(
+    { "peer-2": files },
+    { peers: 2, limits: { downloads: 1, downBytesPerSecond: MIB / 2 } },
+  );
   const { cluster } = test;
   for (const name of Object.keys(files)) await knows(test, name);
   const order: string[] = [];

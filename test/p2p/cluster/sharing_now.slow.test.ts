@@ -270,10 +270,13 @@ test("ignore patterns take effect as soon as they are saved", async () => {
     "web/out/a",
     "out/a",
   ];
-  await using world = await FoldersWorld.start({
-    ...Object.fromEntries(names.map((name) => [name, "x"])),
-    "web/.troupeignore": "!keep.tmp\n/out/\n",
-  }, { ignore: ["*.tmp", "node_modules/", "!.env"] });
+  await using world = await FoldersWorld.start(
+    {
+      ...Object.fromEntries(names.map((name) => [name, "x"])),
+      "web/.troupeignore": "!keep.tmp\n/out/\n",
+    },
+    { ignore: ["*.tmp", "node_modules/", "!.env"] },
+  );
   const shared = async (): Promise<string[]> =>
     (await world.cluster.peer(2).network()).map(({ name }) => name);
   assert.deepEqual(await shared(), [".env", "a.txt", "out/a"]);

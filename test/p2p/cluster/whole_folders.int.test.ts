@@ -63,10 +63,10 @@ test("two peers on a real disk", { skip }, async (t) => {
     await owner.refresh();
     const { failed } = await peer.downloadFolder("d", { replace: true });
     assert.equal(failed.length, 4);
-    assert.deepEqual([fs.readdirSync(outside), fs.readFileSync(join(outside, "a"), "utf8")], [
-      ["a"],
-      "1",
-    ]);
+    assert.deepEqual(
+      [fs.readdirSync(outside), fs.readFileSync(join(outside, "a"), "utf8")],
+      [["a"], "1"],
+    );
   });
 
   await t.test("file modes and later mode changes are synced, except setuid", async () => {
@@ -103,9 +103,10 @@ test("two peers on a real disk", { skip }, async (t) => {
 });
 
 test("folders stay watched after they are renamed and recreated, or swap names", async () => {
-  await using test = await testCluster({
-    "peer-1": { "site/pages/a": "", "blue/in/b": "", "green/in/c": "" },
-  }, { peers: 1, watch: true });
+  await using test = await testCluster(
+    { "peer-1": { "site/pages/a": "", "blue/in/b": "", "green/in/c": "" } },
+    { peers: 1, watch: true },
+  );
   const path = (name: string): string => join(test.cluster.folders(1).shared, name);
   const has = (...names: string[]): Promise<unknown> =>
     eventually(`${names}`, async () => {

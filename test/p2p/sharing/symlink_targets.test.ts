@@ -3,10 +3,12 @@ import { describe, it } from "node:test";
 import { whyUnsafeSymlink } from "../../../src/p2p/sharing/safe_name.ts";
 
 describe("whyUnsafeSymlink()", () => {
-  const inside = [["link", "file"], ["link", "./a/b"], ["a/link", "../file"], [
-    "a/b/link",
-    "../..",
-  ]];
+  const inside = [
+    ["link", "file"],
+    ["link", "./a/b"],
+    ["a/link", "../file"],
+    ["a/b/link", "../.."],
+  ];
   for (const [name, target] of inside) {
     it(`accepts ${name} -> ${target}`, () =>
       assert.equal(whyUnsafeSymlink(name, target), undefined));

@@ -109,10 +109,10 @@ describe("a crash in a shared folder", () => {
     world.world.exit("bob");
     await world.advance(100);
     await crash("ann");
-    assert.deepEqual([await ann.get("/tmp/desk/ann"), await ann.get("/tmp/desk/bob")], [
-      "ENOENT",
-      [7],
-    ]);
+    assert.deepEqual(
+      [await ann.get("/tmp/desk/ann"), await ann.get("/tmp/desk/bob")],
+      ["ENOENT", [7]],
+    );
   });
 
   it("warns once if another thread keeps it from losing its own data", async () => {

@@ -153,12 +153,10 @@ describe("assertLinearizable()", () => {
     const read = (begin: number, answer: number) => op("Bob", "read", [], begin, begin + 1, answer);
     const judge = (...answers: number[]) =>
       isLinearizable([lost, ...answers.map((answer, i) => read(2 * i, answer))], register(0));
-    assert.deepEqual([judge(0, 0), judge(0, 1), judge(1, 1), judge(1, 0)], [
-      true,
-      true,
-      true,
-      false,
-    ]);
+    assert.deepEqual(
+      [judge(0, 0), judge(0, 1), judge(1, 1), judge(1, 0)],
+      [true, true, true, false],
+    );
   });
 
   costly.test("checks a long history quickly, key by key, if the model has keys", () => {

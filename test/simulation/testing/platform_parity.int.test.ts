@@ -128,11 +128,10 @@ test("fresh modules keep their state and error classes for the life of one threa
   );
   const first = await world.spawn(definition, undefined, { name: "first" });
   const second = await world.spawn(definition);
-  assert.deepEqual([await first.ask.add(), await first.ask.add(), await second.ask.add()], [
-    1,
-    2,
-    1,
-  ]);
+  assert.deepEqual(
+    [await first.ask.add(), await first.ask.add(), await second.ask.add()],
+    [1, 2, 1],
+  );
   assert.equal(await first.ask.recognizesErrorOf(second), true);
   assert.equal(await second.ask.recognizesErrorOf(first), true);
   world.world.crash("first");

@@ -350,11 +350,14 @@ test("each world and each of its threads evaluates its own copy of a fresh modul
   const made: number[] = [];
   await everySeed(2, async (world) => {
     const { default: client, loadedAt, place } = await world.load<typeof Client>(CLIENT);
-    assert.deepEqual([new Date(loadedAt).getUTCFullYear(), place], [2024, [
-      CLIENT.href,
-      new URL("./a.js", CLIENT).href,
-      "import.meta",
-    ]]);
+    assert.deepEqual(
+      [new Date(loadedAt).getUTCFullYear(), place],
+      [2024, [
+        CLIENT.href,
+        new URL("./a.js", CLIENT).href,
+        "import.meta",
+      ]],
+    );
     made.push(await (await world.spawn(client)).ask.made());
     made.push(await (await world.spawn(fromModule<typeof client>(CLIENT))).ask.made());
   }, { freshModules: true });

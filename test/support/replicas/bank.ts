@@ -50,10 +50,12 @@ export class Bank implements Disposable {
     this.mostOpen = Math.max(this.mostOpen, ++this.#open);
     const key = headers["idempotency-key"] as string;
     if (this.#decisions.has(key)) this.repeated++;
-    else {this.#decisions.set(key, [
+    else {
+      this.#decisions.set(key, [
         url!.slice(1),
         Math.random() < 0.05 ? null : crypto.randomUUID(),
-      ]);}
+      ]);
+    }
     const [, receipt] = this.#decisions.get(key)!;
     await sleep(Math.random() * MAX_REPLY_MS);
     this.#open--;

@@ -71,9 +71,11 @@ export const play: CliCommand = {
     await writeWhole(path, page);
     const opened = out === undefined && await io.open(path);
     if (json) io.stdout.write(jsonLine({ page: path, bytes: Buffer.byteLength(page), opened }));
-    else {io.stdout.write(
+    else {
+      io.stdout.write(
         `${path}${out === undefined && !opened ? ": open it in a browser" : ""}\n`,
-      );}
+      );
+    }
     return EXIT.ok;
   },
 };

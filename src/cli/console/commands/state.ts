@@ -104,10 +104,14 @@ export const transfers: ConsoleCommand = {
     session.setResult({ transfers });
     session.print(
       transfers.length === 0 ? "No active downloads" : formatTable(
-        ["id", "name", { title: "done", align: "right" }, { title: "size", align: "right" }, {
-          title: "rate",
-          align: "right",
-        }, "from"],
+        [
+          "id",
+          "name",
+          { title: "done", align: "right" },
+          { title: "size", align: "right" },
+          { title: "rate", align: "right" },
+          "from",
+        ],
         transfers.map((transfer) => [
           transfer.id,
           formatTransferName(transfer),

@@ -78,8 +78,10 @@ export class Channel {
     return this.#received;
   }
 
-  readonly readQueue: ReadQueue =
-    () => [this.#messages - this.#confirmedMessages, this.#confirmedMessages];
+  readonly readQueue: ReadQueue = () => [
+    this.#messages - this.#confirmedMessages,
+    this.#confirmedMessages,
+  ];
 
   send(message: Message): void {
     if (this.#isClosed) return;

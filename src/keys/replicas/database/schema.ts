@@ -68,11 +68,11 @@ export const CREATE_ADDITIONS: string = `${CREATE_RECORD_TABLES}\n${revokeDataAp
 
 /** Supabase can grant every new table to the two roles of its HTTP clients. */
 function revokeDataApi(tables: readonly string[]): string {
-  const statements = ["anon", "authenticated"].map((role) =>
-    `  IF to_regrole('${role}') IS NOT NULL AND current_user <> '${role}' THEN
+  const statements = ["anon", "authenticated"].map((
+    role,
+  ) => `  IF to_regrole('${role}') IS NOT NULL AND current_user <> '${role}' THEN
     REVOKE ALL ON ${tables.join(", ")} FROM ${role};
-  END IF;`
-  );
+  END IF;`);
   return `DO $$ BEGIN\n${statements.join("\n")}\nEND $$;`;
 }
 

@@ -144,7 +144,7 @@ export class VoterSetEditor {
     const unavailable = remaining.filter((_, i) => absences[i] !== undefined);
     if (
       remaining.length - unavailable.length >=
-        quorumOf(this.#cluster.options, { voters: remaining })
+      quorumOf(this.#cluster.options, { voters: remaining })
     ) return;
     throw await this.#noQuorumError(leaving, { remove: leaving }, remaining, unavailable);
   }

@@ -75,8 +75,9 @@ function Facts(
       {row.waitingFor && (
         <p class="origin" translate={false}>Currently {describeWait(row.waitingFor)}</p>
       )}
-      {row.replica?.cause && <p class="origin">Not ready, because {printable(row.replica.cause)}
-      </p>}
+      {row.replica?.cause && (
+        <p class="origin">Not ready, because {printable(row.replica.cause)}</p>
+      )}
       {row.durable && <p class="origin" translate={false}>{describeNote(row)}</p>}
       {source && (
         <p class="origin">
@@ -139,10 +140,10 @@ function listFacts({ row, series }: TrackedActor): string[][] {
   const { kind, group, singleton, capacity, restarts, slowestMs } = row;
   const limit = capacity === undefined ? "" : ` of ${formatCount(capacity)}`;
   const blocking = recentMean(series.blocking);
-  const losses = [["Rejected", formatCount(row.rejected)], [
-    "Timed out",
-    formatCount(row.timeouts),
-  ]];
+  const losses = [
+    ["Rejected", formatCount(row.rejected)],
+    ["Timed out", formatCount(row.timeouts)],
+  ];
   const work = [
     ["Blocking", formatShare(blocking)],
     ["Awaiting", formatShare(Math.max(0, recentMean(series.busy) - blocking))],

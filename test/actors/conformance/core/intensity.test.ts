@@ -60,9 +60,8 @@ describe("supervision core: intensity", () => {
   }
 
   it("58 simple_one_for_one_escalation: stops all children and exits if init fails on restart", () => {
-    const world = World.dynamic({ intensity: 1 }, {}, {
-      start: (n) => n > 2 ? BOOM : "up",
-    }).start();
+    const world = World.dynamic({ intensity: 1 }, {}, { start: (n) => n > 2 ? BOOM : "up" })
+      .start();
     world.startDynamic();
     world.startDynamic();
     world.take();

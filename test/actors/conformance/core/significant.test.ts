@@ -20,10 +20,10 @@ function two(autoShutdown: AutoShutdown, restart: "temporary" | "transient"): Wo
 
 describe("supervision core: significant children", () => {
   for (
-    const [name, restart] of [["83 nonsignificant_temporary", "temporary"], [
-      "84 nonsignificant_transient",
-      "transient",
-    ]] as const
+    const [name, restart] of [
+      ["83 nonsignificant_temporary", "temporary"],
+      ["84 nonsignificant_transient", "transient"],
+    ] as const
   ) {
     for (const autoShutdown of MODES) {
       it(`${name}: no kind of exit triggers an automatic shutdown (${autoShutdown})`, () => {

@@ -46,9 +46,8 @@ describe("supervision core: start", () => {
 
   for (const restart of ["temporary", "permanent"] as const) {
     it(`6 sup_start_ignore_temporary_child_start_child_simple: a ${restart} dynamic child that returns ignore is removed`, () => {
-      const world = World.dynamic({}, { restart }, {
-        start: (n) => n === 1 ? "ignore" : "up",
-      }).start();
+      const world = World.dynamic({}, { restart }, { start: (n) => n === 1 ? "ignore" : "up" })
+        .start();
       assert.equal(world.startDynamic(), "ignored");
       assert.deepEqual(world.children(), []);
       assert.equal(world.startDynamic(), "child.2");

@@ -69,10 +69,11 @@ describe("supervision core: dynamic supervisors (Elixir)", () => {
   });
 
   it("107 max_children counts restarting children", () => {
-    const world = World.dynamic({ maxChildren: 1, intensity: 1e6, periodMs: 100 }, {}, {
-      start: (n) => n === 1 ? "up" : new Error("boom"),
-      startMs: 1,
-    }).start();
+    const world = World.dynamic(
+      { maxChildren: 1, intensity: 1e6, periodMs: 100 },
+      {},
+      { start: (n) => n === 1 ? "up" : new Error("boom"), startMs: 1 },
+    ).start();
     world.startDynamic();
     world.die("child");
     world.run(20);
@@ -81,18 +82,22 @@ describe("supervision core: dynamic supervisors (Elixir)", () => {
   });
 
   it("107 a failed or ignored start does not count toward maxChildren", () => {
-    const world = World.dynamic({ maxChildren: 1 }, {}, {
-      start: (n) => n === 1 ? new Error("boom") : n === 2 ? "ignore" : "up",
-    }).start();
+    const world = World.dynamic(
+      { maxChildren: 1 },
+      {},
+      { start: (n) => n === 1 ? new Error("boom") : n === 2 ? "ignore" : "up" },
+    ).start();
     assert.equal(world.startDynamic(), "start_failed");
     assert.equal(world.startDynamic(), "ignored");
     assert.equal(world.startDynamic(), "child.3");
   });
 
   it("107 retrying a failed restart counts toward intensity", () => {
-    const world = World.dynamic({ intensity: 1 }, {}, {
-      start: (n) => n === 1 ? "up" : new Error("boom"),
-    }).start();
+    const world = World.dynamic(
+      { intensity: 1 },
+      {},
+      { start: (n) => n === 1 ? "up" : new Error("boom") },
+    ).start();
     world.startDynamic();
     world.take();
     world.crash("child", CRASH);

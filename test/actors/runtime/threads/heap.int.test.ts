@@ -32,10 +32,11 @@ test(
   NEEDS_HEAP_LIMITS,
   async (t) => {
     const system = await withSystem(t);
-    const spawned = system.spawn(hogModule, { init: "fill" }, {
-      placement: "thread",
-      heap: { oldMb: 24 },
-    });
+    const spawned = system.spawn(
+      hogModule,
+      { init: "fill" },
+      { placement: "thread", heap: { oldMb: 24 } },
+    );
     await assert.rejects(spawned, (error: Error & { code?: string }) => {
       assert.equal(error.code, "start_failed");
       assert.ok(error.cause instanceof OutOfMemoryError, String(error.cause));

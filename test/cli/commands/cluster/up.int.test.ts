@@ -260,15 +260,18 @@ describe("console commands", () => {
   });
 
   it("stop stops one peer, and stopping the last peer exits with code 0", async () => {
-    const { code, stdout } = await script(["stop 1", "stop 2", "restart 1", "stop 1", "peers"], [
-      "-n",
-      "2",
-    ]);
-    assert.deepEqual([code, stdout.split("\n")], [0, [
-      "stopped peer-1",
-      "stopped peer-2; it was the last peer, so the cluster stops",
-      "",
-    ]]);
+    const { code, stdout } = await script(
+      ["stop 1", "stop 2", "restart 1", "stop 1", "peers"],
+      ["-n", "2"],
+    );
+    assert.deepEqual(
+      [code, stdout.split("\n")],
+      [0, [
+        "stopped peer-1",
+        "stopped peer-2; it was the last peer, so the cluster stops",
+        "",
+      ]],
+    );
   });
 
   it("detach fails with a hint in the console that started the cluster", async () => {

@@ -240,10 +240,10 @@ describe("the tracker's lease in a new voter set", () => {
     acknowledge(tracker, "b", "c");
     assert.equal(tracker.state.config.voters.length, 4);
     const end = tracker.now + tracker.state.settings.lease;
-    assert.deepEqual([isServing(tracker.state, end - 1), isServing(tracker.state, end)], [
-      true,
-      false,
-    ]);
+    assert.deepEqual(
+      [isServing(tracker.state, end - 1), isServing(tracker.state, end)],
+      [true, false],
+    );
   });
 
   it("never ends for the last voter", () => {

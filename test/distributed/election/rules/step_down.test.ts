@@ -138,10 +138,10 @@ describe("a tracker without a lease", () => {
     tracker.now += 60_000;
     feed(tracker, { kind: "lag", ms: 600 });
     timeOut(tracker);
-    assert.deepEqual([tracker.state.role, stepDownAt(tracker.state)], [
-      "tracker",
-      tracker.now + 600,
-    ]);
+    assert.deepEqual(
+      [tracker.state.role, stepDownAt(tracker.state)],
+      ["tracker", tracker.now + 600],
+    );
   });
 
   it("gets a grace for the stall that accompanies a system sleep", () => {

@@ -59,12 +59,10 @@ test("a machine's own member record replaces the records that other machines sen
     for (const roster of [own, other]) roster.merge(rumours);
     own.publish(card);
     other.merge(own.all);
-    assert.deepEqual({ ...other.record("a"), version: 0 }, {
-      name: "a",
-      ...card,
-      left: false,
-      version: 0,
-    });
+    assert.deepEqual(
+      { ...other.record("a"), version: 0 },
+      { name: "a", ...card, left: false, version: 0 },
+    );
     assert.equal(own.publish(card), false);
   }));
 });

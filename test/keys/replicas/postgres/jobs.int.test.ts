@@ -23,11 +23,11 @@ import { FORMAT_1_TABLES } from "./format_1.ts";
 import { describeOnServer } from "./service.ts";
 
 const SHARD = shardOf("ada", 256);
-const INSERT_SAMPLE =
-  SAMPLE_ENTRIES.map(({ collection, id, value }) =>
-    `INSERT INTO troupe_entries VALUES ('/jobs/office', 'ada', sha256('/jobs/office/ada'),
-    '${collection}', '\\x${id}', ${value.length}, '${value}');`
-  ).join("") + `INSERT INTO troupe_messages (name, key, shard, status, due, body) VALUES
+const INSERT_SAMPLE = SAMPLE_ENTRIES.map((
+  { collection, id, value },
+) => `INSERT INTO troupe_entries VALUES ('/jobs/office', 'ada', sha256('/jobs/office/ada'),
+    '${collection}', '\\x${id}', ${value.length}, '${value}');`).join("") +
+  `INSERT INTO troupe_messages (name, key, shard, status, due, body) VALUES
   ('/jobs/office', 'ada', ${SHARD}, 'delayed', 1000, '{}'),
   ('office', 'ada', ${SHARD}, 'failed', 0, '${SAMPLE_FAILED}')`;
 

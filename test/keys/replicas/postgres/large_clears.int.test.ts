@@ -14,8 +14,8 @@ describeOnServer("large clears in PostgreSQL", (open) => {
       forbid: (change) =>
         sql(`CREATE TRIGGER forbid BEFORE ${change} ON troupe_entries FOR EACH ROW
           WHEN (${
-          change === "DELETE" ? "OLD" : "NEW"
-        }.value = '"stuck"') EXECUTE FUNCTION forbid()`),
+            change === "DELETE" ? "OLD" : "NEW"
+          }.value = '"stuck"') EXECUTE FUNCTION forbid()`),
       allow: () => sql("DROP TRIGGER forbid ON troupe_entries"),
       insert: ({ name, key, collection, id, value }) =>
         sql(`INSERT INTO troupe_entries VALUES ('${name}', '${key}', sha256('${name}/${key}'),

@@ -47,11 +47,10 @@ describeOnServer("the setup of PostgreSQL's tables", (open) => {
       ]);
       assert.deepEqual(await table.listKeys("", undefined, 9), ["kept"]);
       assert.deepEqual((await table.describe("kept")).row, ROW);
-      assert.deepEqual([
-        await table.listQueues(undefined, 9),
-        await table.removeOutcomes(9, 9),
-        member.warnings,
-      ], [[], 0, []]);
+      assert.deepEqual(
+        [await table.listQueues(undefined, 9), await table.removeOutcomes(9, 9), member.warnings],
+        [[], 0, []],
+      );
     }
     await assertLimited();
     await service.sql(CREATE_ADDITIONS);

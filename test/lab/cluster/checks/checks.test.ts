@@ -83,12 +83,15 @@ test("agreed adds a note if only the end of the run made agreement possible", ()
   });
   const crash = { id: "f1", planned: "f1", verb: "crash", peers: ["peer-1"], with: {} } as const;
   const judged = (lost: number): string | undefined =>
-    CHECKS.get("agreed")!.evaluate({
-      ...WELL,
-      fired: [{ ...crash, at: 10, for: 900, undoneAt: 90 }],
-      journal: [served(0, "peer.role"), served(lost, "peer.down")],
-      ...recovery({ undone: ["f1"] }),
-    }, { check: "agreed" }).caveat;
+    CHECKS.get("agreed")!.evaluate(
+      {
+        ...WELL,
+        fired: [{ ...crash, at: 10, for: 900, undoneAt: 90 }],
+        journal: [served(0, "peer.role"), served(lost, "peer.down")],
+        ...recovery({ undone: ["f1"] }),
+      },
+      { check: "agreed" },
+    ).caveat;
   assert.equal(judged(10), "no tracker had served for 80 ms when the end of the run undid f1");
   assert.equal(judged(85), "no tracker had served for 5 ms when the end of the run undid f1");
   assert.equal(judged(95), undefined);

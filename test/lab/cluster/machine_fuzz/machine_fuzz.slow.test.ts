@@ -67,11 +67,10 @@ test("a peer that crashes while it starts without its disk is restarted", async 
   const peer = { machine: "m1", peer: "m1-1" };
   // A simulated start takes several milliseconds.
   for (const at of [2, 8]) {
-    const actions = [{ at: 0, does: "lose disk", ...peer }, {
-      at,
-      does: "crash peer",
-      ...peer,
-    }] as const;
+    const actions = [
+      { at: 0, does: "lose disk", ...peer },
+      { at, does: "crash peer", ...peer },
+    ] as const;
     const schedule = { ...planMachineFaults(1, { machines: 2 }), actions };
     assert.deepEqual((await runMachineFaults(1, schedule)).failures, []);
   }

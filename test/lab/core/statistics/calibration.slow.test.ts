@@ -132,10 +132,13 @@ for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
     });
 
     it("about 95% of the intervals cover the truth", () => {
-      const experiments = [["mean", 12], ["mean", 30], ["p50", 12], ["p50", 30], [
-        "p90",
-        50,
-      ]] as const;
+      const experiments = [
+        ["mean", 12],
+        ["mean", 30],
+        ["p50", 12],
+        ["p50", 30],
+        ["p90", 50],
+      ] as const;
       for (const [suffix, runs] of experiments) {
         const covered = cover(suffix, runs);
         assert.ok(covered.length > 0.85 * TRIALS, `${covered.length} intervals of ${suffix}`);

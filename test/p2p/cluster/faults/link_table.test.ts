@@ -14,15 +14,18 @@ const PEERS = ["a", "b", "c", "d"];
 
 const part = fc.double({ min: 0, max: 1, noNaN: true });
 const ms = fc.integer({ min: 0, max: 1_000 });
-const fault: fc.Arbitrary<LinkFault> = fc.record({
-  delay: ms,
-  jitter: ms,
-  loss: part,
-  duplication: part,
-  reordering: part,
-  blocked: fc.boolean(),
-  held: fc.boolean(),
-}, { requiredKeys: [] });
+const fault: fc.Arbitrary<LinkFault> = fc.record(
+  {
+    delay: ms,
+    jitter: ms,
+    loss: part,
+    duplication: part,
+    reordering: part,
+    blocked: fc.boolean(),
+    held: fc.boolean(),
+  },
+  { requiredKeys: [] },
+);
 const someone = fc.subarray(PEERS);
 
 /** Equal, but for the last digits of what is computed. */

@@ -30,13 +30,10 @@ test("a restart does not extend the period of the old passphrase", async (t) => 
   await using dir = await tempDir();
   const restart = (options: Partial<NetworkOptions>) => {
     const network = { passphrase: "the second passphrase", listen: "127.0.0.1:0", ...options };
-    return testCluster({}, {
-      machine: "host",
-      peers: 1,
-      profile: "wan",
-      folder: dir.path,
-      network,
-    });
+    return testCluster(
+      {},
+      { machine: "host", peers: 1, profile: "wan", folder: dir.path, network },
+    );
   };
   const [changed, stale] = [{ oldPassphrase }, { passphrase: oldPassphrase }];
   await (await restart(stale))[Symbol.asyncDispose]();

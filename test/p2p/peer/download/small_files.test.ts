@@ -25,9 +25,10 @@ async function cutPower({ cluster }: FoldersWorld): Promise<void> {
 /** Starts a download of two bundles, and returns when only the first bundle has been saved. */
 async function startSlowDownload(): Promise<FoldersWorld> {
   const large = Array.from({ length: 5 }, (_, i) => [`d/z${i}`, String(i).repeat(250_000)]);
-  const world = await FoldersWorld.start({ ...FILES, ...Object.fromEntries(large) }, {
-    watch: false,
-  });
+  const world = await FoldersWorld.start(
+    { ...FILES, ...Object.fromEntries(large) },
+    { watch: false },
+  );
   const peer = world.cluster.peer(2);
   await peer.limit({ downBytesPerSecond: 20_000 });
   peer.downloadFolder("d").catch(() => {});

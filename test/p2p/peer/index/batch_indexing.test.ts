@@ -34,9 +34,10 @@ test("scans with batch reads find the same files and changes as scans without th
     await peer.disk.remove(`${SHARED}/many/7`);
     await peer.write({ "many/8": "edited", "many/new": "new", "other/new": "new" });
     const { added, removed } = await peer.scan();
-    assert.deepEqual([added.toSorted(), removed], [["many/8", "many/new", "other/new"], [
-      "many/7",
-    ]]);
+    assert.deepEqual(
+      [added.toSorted(), removed],
+      [["many/8", "many/new", "other/new"], ["many/7"]],
+    );
     results.push(recordsOf(peer));
     await peer.write({ "many/9": "edited while stopped" });
     await peer.restart();

@@ -22,10 +22,10 @@ function share(test: TestCluster, peer: string, name: string, content: string): 
 }
 
 test("files that are added, changed or removed in a shared folder are announced automatically", async () => {
-  await using test = await testCluster({ "peer-2": { "old.txt": "old" } }, {
-    peers: 2,
-    watch: true,
-  });
+  await using test = await testCluster(
+    { "peer-2": { "old.txt": "old" } },
+    { peers: 2, watch: true },
+  );
   const { cluster } = test;
   const versions = async (name: string): Promise<number[]> =>
     (await cluster.peer(1).search(name)).map(({ size }) => size);
@@ -67,10 +67,10 @@ test("files that are added, changed or removed in a shared folder are announced 
 test("a deleted shared folder emits files.unwatched, and is watched again once it is shared", {
   skip: ON_WINE && "Wine keeps a deleted folder until its watcher is closed",
 }, async () => {
-  await using test = await testCluster({ "peer-1": { "old.txt": "old" } }, {
-    peers: 1,
-    watch: true,
-  });
+  await using test = await testCluster(
+    { "peer-1": { "old.txt": "old" } },
+    { peers: 1, watch: true },
+  );
   const peer = test.cluster.peer(1);
   const names = async (): Promise<string[]> => (await peer.files()).map(({ name }) => name);
   const has = (wanted: string[]): Promise<unknown> =>
@@ -90,10 +90,10 @@ test("a deleted shared folder emits files.unwatched, and is watched again once i
 });
 
 test("a subfolder that replaces another subfolder is still watched", async () => {
-  await using test = await testCluster({ "peer-1": { "pics/old.txt": "old" } }, {
-    peers: 1,
-    watch: true,
-  });
+  await using test = await testCluster(
+    { "peer-1": { "pics/old.txt": "old" } },
+    { peers: 1, watch: true },
+  );
   const { cluster } = test;
   const { shared } = cluster.folders(1);
   const has = (wanted: string[]): Promise<unknown> =>
@@ -116,10 +116,10 @@ test("a subfolder that replaces another subfolder is still watched", async () =>
 });
 
 test("a folder that replaces the shared folder itself is watched", async () => {
-  await using test = await testCluster({ "peer-1": { "old.txt": "old" } }, {
-    peers: 1,
-    watch: true,
-  });
+  await using test = await testCluster(
+    { "peer-1": { "old.txt": "old" } },
+    { peers: 1, watch: true },
+  );
   const { cluster, folder } = test;
   const has = (...names: string[]): Promise<unknown> =>
     eventually(`${names}`, async () => {
@@ -266,11 +266,10 @@ test("a peer shares a folder from share() until unshare(), also across a restart
   await dir.write("music/song.mp3", "la");
   await dir.write("films/film.mp4", "a film");
   const [music, films] = [join(dir.path, "music"), join(dir.path, "films")];
-  await using test = await testCluster({}, {
-    peers: 1,
-    watch: true,
-    sharedBy: { "peer-1": music },
-  });
+  await using test = await testCluster(
+    {},
+    { peers: 1, watch: true, sharedBy: { "peer-1": music } },
+  );
   const peer = test.cluster.peer(1);
   const names = async (): Promise<string[]> => (await peer.files()).map(({ name }) => name);
   assert.deepEqual(await names(), ["song.mp3"]);

@@ -14,10 +14,10 @@ test("a peer keeps its download records if the target of a symlinked download fo
   const [link, before, after] = ["peer-2", "before", "after"].map((name) => join(dir.path, name));
   mkdirSync(before!);
   symlinkSync(before!, link!);
-  await using running = await testCluster({ "peer-1": { "d/a": "1", "e/a": "2" } }, {
-    peers: 2,
-    downloads: dir.path,
-  });
+  await using running = await testCluster(
+    { "peer-1": { "d/a": "1", "e/a": "2" } },
+    { peers: 2, downloads: dir.path },
+  );
   const { cluster } = running;
   await cluster.peer(2).downloadFolder("d");
 

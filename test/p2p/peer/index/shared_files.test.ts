@@ -223,11 +223,10 @@ test("a scan of changed paths accesses no other files", async () => {
   const { change } = await clock.run(sharedFiles.startScan({ paths }));
   const { added, removed } = await clock.run(change);
   touched.delete("/state/manifests");
-  assert.deepEqual([added, removed, [...touched]], [["d/7"], ["d/8"], [
-    "/shared",
-    "/shared/d",
-    ...paths,
-  ]]);
+  assert.deepEqual(
+    [added, removed, [...touched]],
+    [["d/7"], ["d/8"], ["/shared", "/shared/d", ...paths]],
+  );
 });
 
 test("two Unicode spellings of a name are shared once if their contents are equal, and twice otherwise", async () => {

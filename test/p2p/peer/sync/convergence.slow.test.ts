@@ -500,12 +500,10 @@ for (const seed of seeds) {
     const files = createFiles(count * size, count);
     // The first peer is the only voter, so no election adds to the time.
     const owner = THIRD;
-    await using world = await FoldersWorld.start({}, {
-      seed,
-      voters: 1,
-      limits: { upBytesPerSecond: MIB },
-      files: { [`peer-${owner}`]: files },
-    });
+    await using world = await FoldersWorld.start(
+      {},
+      { seed, voters: 1, limits: { upBytesPerSecond: MIB }, files: { [`peer-${owner}`]: files } },
+    );
     const { cluster } = world;
     const follower = cluster.peer(FOLLOWER);
     await follower.limit([{}, { downloads: 1 }, { downBytesPerSecond: MIB }][seed % 3]);

@@ -158,10 +158,10 @@ test("old versions are purged to stay within their limit and to make room for a 
   assert.deepEqual(kept.map((path) => world.cluster.disk(2).read(path)), [bytes(size, 3)]);
   world.save("d/more", bytes(2.1 * size, 9));
   await world.pass(4_000);
-  assert.deepEqual([...new Set(reasons)], [
-    "the folder reached its size limit",
-    "a download needed the space",
-  ]);
+  assert.deepEqual(
+    [...new Set(reasons)],
+    ["the folder reached its size limit", "a download needed the space"],
+  );
   assert.equal((await statusOf(world)).note, "up to date");
 });
 
@@ -180,9 +180,10 @@ costly.test("downloadFolder() waits for an owner that is still scanning, and nam
 
 costly.test("downloadFolder() reports a growing progress and the time that is left", async () => {
   const limits = { downBytesPerSecond: MIB };
-  await using world = await FoldersWorld.start({ "d/film": bytes(5 * MIB), "d/a": "a" }, {
-    limits,
-  });
+  await using world = await FoldersWorld.start(
+    { "d/film": bytes(5 * MIB), "d/a": "a" },
+    { limits },
+  );
   const estimates: number[] = [];
   const { world: time } = world.cluster;
   await world.cluster.peer(2).downloadFolder("d", {

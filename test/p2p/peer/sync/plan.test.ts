@@ -79,16 +79,20 @@ function plan(situation: Situation, names?: ReadonlySet<string>): string[] {
     copies.set(copy.source.name, [...copies.get(copy.source.name) ?? [], copy]);
   }
   const present = here.filter(({ state }) => state !== "missing");
-  const actions = planSync(remoteOf(situation), {
-    names: names ?? new Set([...remote.map(({ name }) => name), ...copies.keys()]),
-    copies,
-    occupied: new Set([...taken, ...present.map(({ name }) => name)]),
-    needsNoDownload: () => false,
-    shares: (fileId, name) =>
-      here.some((copy) =>
-        copy.state === "unmodified" && copy.name === name && copy.fileId === fileId
-      ),
-  }, { mode: "follow", prefix: "", ...situation.policy });
+  const actions = planSync(
+    remoteOf(situation),
+    {
+      names: names ?? new Set([...remote.map(({ name }) => name), ...copies.keys()]),
+      copies,
+      occupied: new Set([...taken, ...present.map(({ name }) => name)]),
+      needsNoDownload: () => false,
+      shares: (fileId, name) =>
+        here.some((copy) =>
+          copy.state === "unmodified" && copy.name === name && copy.fileId === fileId
+        ),
+    },
+    { mode: "follow", prefix: "", ...situation.policy },
+  );
   return [...actions].flatMap(describe).sort();
 }
 

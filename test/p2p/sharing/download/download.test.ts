@@ -206,13 +206,16 @@ describe("download() with unreliable holders", () => {
   it("searches for more holders when all known holders are gone", async () => {
     const w = world(320);
     let asked = 0;
-    const options = w.options({ a: { deeds: ["ok", "die"] }, b: {} }, {
-      ...twoAs,
-      moreHolders: async () => {
-        await wait(w.clock, 5_000);
-        return ++asked === 1 ? ["a", "b"] : [];
+    const options = w.options(
+      { a: { deeds: ["ok", "die"] }, b: {} },
+      {
+        ...twoAs,
+        moreHolders: async () => {
+          await wait(w.clock, 5_000);
+          return ++asked === 1 ? ["a", "b"] : [];
+        },
       },
-    });
+    );
     await w.clock.run(download({ ...options, holders: ["a"] }).done);
     assert.deepEqual(w.disk.bytesOf(FINAL), w.content);
     assert.equal(asked, 1);
@@ -222,9 +225,7 @@ describe("download() with unreliable holders", () => {
     const w = world(320);
     w.dead.add("a");
     w.clock.setTimeout(() => w.dead.delete("a"), 700);
-    const { done } = download(w.options({ a: {} }, {
-      moreHolders: () => Promise.resolve(["a"]),
-    }));
+    const { done } = download(w.options({ a: {} }, { moreHolders: () => Promise.resolve(["a"]) }));
     await w.clock.run(done);
     assert.deepEqual(w.disk.bytesOf(FINAL), w.content);
   });
@@ -232,10 +233,9 @@ describe("download() with unreliable holders", () => {
   it("stops retrying a holder that fails every time", async () => {
     const w = world(320);
     w.dead.add("a");
-    const { done } = download(w.options({ a: {} }, {
-      manifest: w.manifest,
-      moreHolders: () => Promise.resolve(["a"]),
-    }));
+    const { done } = download(
+      w.options({ a: {} }, { manifest: w.manifest, moreHolders: () => Promise.resolve(["a"]) }),
+    );
     await assert.rejects(w.clock.run(done), (error) => {
       assert.ok(error instanceof IncompleteError);
       assert.equal(error.missing, "0-19");
@@ -327,14 +327,19 @@ describe("an interrupted download", () => {
     const w = world(320);
     const controller = new AbortController();
     let told = 0;
-    const first = download(w.options({ a: { ms: 60 } }, {
-      window: 1,
-      signal: controller.signal,
-      onProgress: ({ done }) => {
-        told = done;
-        if (done >= 1) controller.abort(new Error("enough"));
-      },
-    }));
+    const first = download(
+      w.options(
+        { a: { ms: 60 } },
+        {
+          window: 1,
+          signal: controller.signal,
+          onProgress: ({ done }) => {
+            told = done;
+            if (done >= 1) controller.abort(new Error("enough"));
+          },
+        },
+      ),
+    );
     await assert.rejects(w.clock.run(first.done), (error) => {
       assert.ok(error instanceof DownloadAbortedError);
       assert.match(error.message, /enough/);
@@ -624,10 +629,12 @@ describe("a running download", () => {
   it("reports increasing progress with its rate and holders", async () => {
     const w = world(320);
     const seen: DownloadProgress[] = [];
-    const run = download(w.options({ a: { ms: 100 }, b: { ms: 100 } }, {
-      window: 1,
-      onProgress: (progress) => seen.push(progress),
-    }));
+    const run = download(
+      w.options(
+        { a: { ms: 100 }, b: { ms: 100 } },
+        { window: 1, onProgress: (progress) => seen.push(progress) },
+      ),
+    );
     assert.equal(run.progress().total, undefined);
     await w.clock.run(run.done);
     assert.ok(seen.length >= 10);
@@ -656,25 +663,29 @@ describe("a running download", () => {
     const w = world(20 * 64, 64);
     let turn = 0;
     const turns: number[] = [];
-    const options = w.options({ a: {} }, {
-      clock: {
-        now: () => w.clock.now(),
-        wall: () => w.clock.wall(),
-        setTimeout: (fn, ms) => w.clock.setTimeout(() => (turn++, fn()), ms),
-      },
-      hashing: {
-        sha256: () => {
-          const hasher = hashing.sha256();
-          const update = hasher.update.bind(hasher);
-          hasher.update = (bytes) => {
-            const isChunk = bytes.length === w.manifest.chunkSize && bytes.some((byte) => byte > 0);
-            if (isChunk) turns.push(turn);
-            return update(bytes);
-          };
-          return hasher;
+    const options = w.options(
+      { a: {} },
+      {
+        clock: {
+          now: () => w.clock.now(),
+          wall: () => w.clock.wall(),
+          setTimeout: (fn, ms) => w.clock.setTimeout(() => (turn++, fn()), ms),
+        },
+        hashing: {
+          sha256: () => {
+            const hasher = hashing.sha256();
+            const update = hasher.update.bind(hasher);
+            hasher.update = (bytes) => {
+              const isChunk = bytes.length === w.manifest.chunkSize &&
+                bytes.some((byte) => byte > 0);
+              if (isChunk) turns.push(turn);
+              return update(bytes);
+            };
+            return hasher;
+          },
         },
       },
-    });
+    );
     await w.clock.run(download(options).done);
     assert.equal(turns.length, 20);
     assert.equal(new Set(turns).size, 20);

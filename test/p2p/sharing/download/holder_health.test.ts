@@ -47,9 +47,10 @@ describe("a download's request counts", () => {
 
   it("show a request that has stalled", async () => {
     const w = world(16);
-    const options = w.options({ a: { deeds: ["hang"] } }, {
-      moreHolders: () => Promise.resolve(["a"]),
-    });
+    const options = w.options(
+      { a: { deeds: ["hang"] } },
+      { moreHolders: () => Promise.resolve(["a"]) },
+    );
     assert.deepEqual((await w.clock.run(download(options).done)).requests, { ...NONE, stalled: 1 });
   });
 

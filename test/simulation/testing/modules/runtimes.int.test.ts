@@ -5,8 +5,7 @@ import { test } from "node:test";
 import { createProject, IMPORT_ACTOR, IMPORTS, ON_DENO, runMain, runRuntime } from "./project.ts";
 
 /** Prints the result of `run()` in a simulated thread, or the reason why its actor did not start. */
-const createMain = (file = "actor.mjs", setup = "") =>
-  `${IMPORTS}
+const createMain = (file = "actor.mjs", setup = "") => `${IMPORTS}
 ${setup}
 const world = await simulate({ seed: 1 });
 const started = world.spawn(fromModule(new URL("${file}", import.meta.url)));

@@ -43,8 +43,7 @@ export function EventLog({ stage }: { readonly stage: PageState }): JSX.Element 
               type="button"
               title="go to this event and show its causes"
               aria-expanded={picked.value === seq}
-              onClick={() =>
-                stage.selectEvent(seq)}
+              onClick={() => stage.selectEvent(seq)}
             >
               {formatRunTime(t, player.source)}
             </button>

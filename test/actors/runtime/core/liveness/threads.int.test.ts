@@ -130,10 +130,11 @@ test("liveness.kill terminates a thread that spins after an await or in a timer"
 
 test("with killUnresponsive, a thread that hangs in init fails the spawn with an UnresponsiveError", async (t) => {
   const system = await withSystem(t, { liveness: LIVELY });
-  const spawned = system.spawn(hogModule, { init: "spin", ms: 2_500 }, {
-    placement: "thread",
-    killUnresponsive: true,
-  });
+  const spawned = system.spawn(
+    hogModule,
+    { init: "spin", ms: 2_500 },
+    { placement: "thread", killUnresponsive: true },
+  );
   await assert.rejects(spawned, (error: Error & { code?: string }) => {
     assert.equal(error.code, "start_failed");
     assert.ok(error.cause instanceof UnresponsiveError, String(error.cause));

@@ -67,11 +67,10 @@ describe("the holders of a download", () => {
     for (const error of [stalled, stalled]) swarm.failed(a!, 0, error);
     swarm.failed(b!, 0, invalid);
     assert.deepEqual(lost, [["a", stalled, false], ["b", invalid, true]]);
-    assert.deepEqual([a!.signal.reason, swarm.lastLoss, swarm.counts.stalled], [
-      stalled,
-      invalid,
-      1,
-    ]);
+    assert.deepEqual(
+      [a!.signal.reason, swarm.lastLoss, swarm.counts.stalled],
+      [stalled, invalid, 1],
+    );
     assert.deepEqual([swarm.lacking, swarm.add("a")], [undefined, false]);
     await pass(1_000);
     assert.deepEqual([swarm.add("a"), swarm.add("b")], [true, false]);
@@ -80,10 +79,14 @@ describe("the holders of a download", () => {
   it("are probed with the others, and are not awaited if another has every chunk", async () => {
     for (const [list, probes] of [["all", 0], ["0", 1]] as const) {
       const [others, probed]: string[][] = [[], []];
-      const { swarm, clock } = await startSwarm("abc", { b: list, c: "0" }, {
-        onSubstitute: (id, listOthers) => void (id === "a" && others!.push(...listOthers())),
-        isServing: (id: string) => void probed!.push(id),
-      });
+      const { swarm, clock } = await startSwarm(
+        "abc",
+        { b: list, c: "0" },
+        {
+          onSubstitute: (id, listOthers) => void (id === "a" && others!.push(...listOthers())),
+          isServing: (id: string) => void probed!.push(id),
+        },
+      );
       const { health, signal } = swarm.get("a")!;
       await assert.rejects(clock.run(health.request("chunk 0", signal, never, 1)));
       assert.deepEqual([others, probed!.length], [["b", "c"], probes]);

@@ -54,9 +54,11 @@ function start(count: number, speeds: Record<string, number>, more = {}, chunks 
 
 describe("the scheduler", () => {
   it("keeps the requests within the buffer size, and reuses the buffers", async () => {
-    const { finish, requests, buffers, swarm, timers } = start(5, { a: 10, b: 10 }, {
-      bufferBytes: 30,
-    });
+    const { finish, requests, buffers, swarm, timers } = start(
+      5,
+      { a: 10, b: 10 },
+      { bufferBytes: 30 },
+    );
     const [a] = swarm.members();
     assert.equal(await finish(), true);
     assert.deepEqual(requests, ["a0@0", "b1@0", "a2@0", "a3@10", "b4@10"]);
@@ -65,10 +67,15 @@ describe("the scheduler", () => {
   });
 
   it("does not reuse a buffer of another size", async () => {
-    const { finish, buffers } = start(3, { a: 10 }, { window: 1 }, {
-      verify: () => ({ buffer: new ArrayBuffer(1), save: () => Promise.resolve() }),
-      isMissing: () => false,
-    });
+    const { finish, buffers } = start(
+      3,
+      { a: 10 },
+      { window: 1 },
+      {
+        verify: () => ({ buffer: new ArrayBuffer(1), save: () => Promise.resolve() }),
+        isMissing: () => false,
+      },
+    );
     await finish();
     assert.deepEqual([...buffers].map(({ byteLength }) => byteLength), [10, 10, 10]);
   });
@@ -102,16 +109,21 @@ describe("the scheduler", () => {
 
   it("ends with the first error of a write, after the other writes", async () => {
     const writes: number[] = [];
-    const { finish, after, cancelled } = start(3, { a: 10, b: 10, c: Infinity }, {}, {
-      verify: (_holder, index, buffer) => ({
-        buffer,
-        async save() {
-          await after(10 * (index + 1));
-          writes.push(index);
-          throw new Error(`write ${index} failed`);
-        },
-      }),
-    });
+    const { finish, after, cancelled } = start(
+      3,
+      { a: 10, b: 10, c: Infinity },
+      {},
+      {
+        verify: (_holder, index, buffer) => ({
+          buffer,
+          async save() {
+            await after(10 * (index + 1));
+            writes.push(index);
+            throw new Error(`write ${index} failed`);
+          },
+        }),
+      },
+    );
     await assert.rejects(finish(), /write 0 failed/);
     assert.deepEqual([writes, cancelled], [[0, 1], ["c2: the download has ended"]]);
   });
@@ -128,10 +140,10 @@ describe("the scheduler", () => {
   it("does not search for holders while it waits for a reply", async () => {
     let searches = 0;
     const moreHolders = () => Promise.resolve(void searches++);
-    assert.deepEqual([await start(1, { a: 12_000 }, { moreHolders }).finish(), searches], [
-      true,
-      0,
-    ]);
+    assert.deepEqual(
+      [await start(1, { a: 12_000 }, { moreHolders }).finish(), searches],
+      [true, 0],
+    );
   });
 
   it("gives up if no holder is left", async () => {
@@ -162,9 +174,12 @@ describe("a duplicate request", () => {
 
   it("may replace one slow request for each hundred chunks", async () => {
     const wanted = [0, 1, 2];
-    const { finish, requests } = start(200, { a: 5_000, b: 5_000, c: 10 }, { window: 1 }, {
-      wanted,
-    });
+    const { finish, requests } = start(
+      200,
+      { a: 5_000, b: 5_000, c: 10 },
+      { window: 1 },
+      { wanted },
+    );
     await finish();
     assert.deepEqual(requests.slice(3), ["c0@50", "c1@60"]);
   });
@@ -191,10 +206,11 @@ describe("a duplicate request", () => {
   it("goes to an idle holder before the end only if the first request has stalled", async () => {
     // No holder has chunk 2 at first.
     const missing = [2];
-    const { finish, pass, requests } = start(3, { a: 2_000, b: 10 }, {
-      listMissing: () => missing,
-      moreHolders: () => Promise.resolve(["a", "b"]),
-    });
+    const { finish, pass, requests } = start(
+      3,
+      { a: 2_000, b: 10 },
+      { listMissing: () => missing, moreHolders: () => Promise.resolve(["a", "b"]) },
+    );
     await pass(1_100);
     assert.deepEqual(requests, ["a0@0", "b1@0", "b0@1000"]);
     missing.pop();
@@ -252,18 +268,21 @@ describe("a download in a crowd", () => {
 
   it("divides the chunks that it has not requested", async () => {
     const split = (index: number) => index === 0 ? [4, 5] : [index];
-    const { finish, saved } = start(6, { a: 10, b: 10 }, { listMissing }, {
-      wanted: [0, 1],
-      split,
-    });
+    const { finish, saved } = start(
+      6,
+      { a: 10, b: 10 },
+      { listMissing },
+      { wanted: [0, 1], split },
+    );
     await finish();
     assert.deepEqual(saved, [4, 5, 1]);
   });
 
   it("needs no random number for a single chunk", () => {
     const random = { below: () => 1 } as never;
-    assert.deepEqual([rotateRandomly([7], undefined as never), rotateRandomly([7, 8], random)], [[
-      7,
-    ], [8, 7]]);
+    assert.deepEqual(
+      [rotateRandomly([7], undefined as never), rotateRandomly([7, 8], random)],
+      [[7], [8, 7]],
+    );
   });
 });
