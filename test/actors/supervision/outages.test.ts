@@ -58,15 +58,28 @@ for (const placement of ["local", "thread"]) {
       assert.deepEqual(t.list("supervisor.gave_up").map(({ why }) => why), ["max_restarts"]);
     });
 
-    it("bad tells among good ones neither reach maxRestarts nor lengthen the backoff", async () => {
+    it("bad tells among good ones do not add up to maxRestarts", async () => {
       const backoff = { ...BACKOFF, maxRestarts: 3 };
       await using t = await start(
         0,
         (saver) => supervisor({}, [named("saver", saver, { placement, backoff })]),
       );
-      const numbers = range(1, 200).map((number) => number % 10 === 0 ? -1 : number);
+      const numbers = range(1, 200).map((number) => number % 10 > 7 ? -1 : number);
       await t.save(numbers);
       assert.deepEqual(t.saved, numbers.filter((number) => number > 0));
+    });
+
+    it("an endless stream of bad and good tells reaches maxRestarts", async () => {
+      const backoff = { ...BACKOFF, maxRestarts: 3 };
+      await using t = await start(
+        0,
+        (saver) => supervisor({ intensity: 10 }, [named("saver", saver, { placement, backoff })]),
+      );
+      for (let sent = 0; sent < 500 && t.list("supervisor.gave_up").length === 0; sent++) {
+        t.world.registry.via("saver").tell.save(sent % 2 === 0 ? sent : -1);
+        await t.world.advance(250);
+      }
+      assert.deepEqual(t.list("supervisor.gave_up").map(({ why }) => why), ["max_restarts"]);
     });
 
     it("the backoff grows in an outage that only some methods notice", async () => {
