@@ -1,6 +1,6 @@
 // The list of shared files on the live page, with buttons that start downloads.
 
-import type { JSX } from "preact";
+import { Fragment, type JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { compareNatural, printable } from "../../../../actors/util/text.ts";
 import { formatBytes } from "../../../../actors/util/units.ts";
@@ -177,10 +177,10 @@ function FileRow(props: FileProps): JSX.Element {
       <td class="holders">
         {holders.length === 0 && <span class="bad">no peer</span>}
         {holders.map((id, i) => (
-          <>
+          <Fragment key={id}>
             {i > 0 && ", "}
             <span>{printable(id)}</span>
-          </>
+          </Fragment>
         ))}
       </td>
       <td>{holders.length > 0 && <GetButtons {...props} get={get} />}</td>
