@@ -75,6 +75,7 @@ tests() {
     /^[0-9]+ passed, [0-9]+ failed$/ { ok = $1; bad = $3 }
     /^ℹ known_issues / { known = $3 }
     END { print ok + 0, bad + 0, known + 0 }' "$logs/last")
+  [ "$bad" -eq 0 ] || failures+=$(first_failure)$'\n'
   stage_details+="  $name: $ok passed, $bad failed, $known known issues"$'\n'
   costliest=$(sed -n '/^Costliest files/,/^$/s/^./  &/p' "$logs/last")
   [ -z "$costliest" ] || stage_details+=$costliest$'\n'
@@ -83,6 +84,14 @@ tests() {
   if [ "$code" -eq 0 ] && { [ "$ok" -eq 0 ] || [ "$bad" -ne 0 ]; }; then
     fail "tests on $name (exit code 0, but $ok tests passed and $bad failed)"
   fi
+}
+
+# Prints the start of the first failed test's report, which can be thousands of lines from the end.
+first_failure() {
+  awk '
+    /^test\/.*: ✖ / { found = 1 }
+    found && (/^(✔|✖) / || ++lines > 25) { exit }
+    found { print "  " substr($0, 1, 300) }' "$logs/last"
 }
 
 # install_packages NAME...: installs the Debian packages that are missing. On other systems, the

@@ -55,6 +55,13 @@ describe(".ci/run", { skip: process.platform !== "linux" }, () => {
     assert.match(stdout, /\n4 passed, 2 failed\n$/);
   });
 
+  it("repeats the report of the first failed test at the end", async () => {
+    const report = "test/a.test.ts: ✖ adds\n  expected 2\n✔ test/b.test.ts";
+    const test = `echo '${report}'; seq 100; echo 1 passed, 1 failed; exit 1`;
+    const { stdout } = await run(["test"], { test });
+    assert.match(stdout, /✖ adds\n +expected 2\n1 passed, 1 failed\n$/);
+  });
+
   for (
     const [fault, commands, passed] of [
       ["the build fails", { "run build": "exit 1" }, 0],
