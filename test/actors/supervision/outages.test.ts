@@ -69,6 +69,62 @@ for (const placement of ["local", "thread"]) {
       assert.deepEqual(t.saved, numbers.filter((number) => number > 0));
     });
 
+    it("a new crash does not add to a burst that good tells have followed", async () => {
+      const backoff = { ...BACKOFF, maxRestarts: 3, resetAfter: 1e6 };
+      await using t = await start(
+        0,
+        (saver) => supervisor({ intensity: 10 }, [named("saver", saver, { placement, backoff })]),
+      );
+      await t.save([-1, -1, -1, 1]);
+      await t.save([-1, 2]);
+      assert.deepEqual(t.saved, [1, 2]);
+    });
+
+    it("bad tells of siblings that restart together do not add up to maxRestarts", async () => {
+      const flags = { strategy: "one_for_all", intensity: 10 };
+      const options = { placement, backoff: { ...BACKOFF, maxRestarts: 3 } };
+      await using t = await start(
+        0,
+        (saver) =>
+          supervisor(flags, [named("saver", saver, options), named("other", saver, options)]),
+      );
+      const spoil = (step) => range(1, 200).map((number) => number % step === 0 ? -1 : number);
+      for (const number of spoil(7)) t.world.registry.via("other").tell.save(number);
+      await t.save(spoil(10));
+      assert.deepEqual(t.list("supervisor.gave_up"), []);
+    });
+
+    it("separate bursts do not add up to the maxRestarts of a nested supervisor", async () => {
+      await using t = await start(0, (saver) => {
+        const backoff = { ...BACKOFF, min: 100, maxRestarts: 2 };
+        const nested = supervisor({ intensity: 10 }, [named("saver", saver, { backoff })]);
+        const options = { placement, backoff: { ...BACKOFF, maxRestarts: 3 } };
+        return supervisor({ intensity: 10 }, [named("nested", nested, options)]);
+      });
+      const numbers = range(1, 200).map((number) => number % 20 > 15 ? -1 : number);
+      await t.save(numbers);
+      assert.deepEqual(t.saved, numbers.filter((number) => number > 0));
+    });
+
+    it("a backlog with rare bad tells does not keep the backoff at its maximum", async () => {
+      await using t = await start(
+        0,
+        (saver) => supervisor({}, [named("saver", saver, { placement, backoff: BACKOFF })]),
+      );
+      await t.save([...BURST, ...range(1, 300).map((number) => number % 120 ? number : -1)]);
+      const delays = t.list("supervisor.restart").map(({ delay }) => delay);
+      assert.deepEqual(delays, [1_000, 2_000, 4_000, 8_000, 1_000, 1_000]);
+    });
+
+    it("bad tells among good ones do not escalate to a backoff above", async () => {
+      await using t = await start(0, (saver) => {
+        const nested = supervisor({}, [named("saver", saver)]);
+        return supervisor({ backoff: BACKOFF }, [named("nested", nested, { placement })]);
+      });
+      await t.save([1, -1, 2, -1, 3]);
+      assert.deepEqual([t.saved, t.list("supervisor.gave_up")], [[1, 2, 3], []]);
+    });
+
     it("an endless stream of bad and good tells reaches maxRestarts", async () => {
       const backoff = { ...BACKOFF, maxRestarts: 3 };
       await using t = await start(

@@ -1,0 +1,57 @@
+// Decides how a child's crash counts toward its backoff and toward `maxRestarts`.
+//
+// An outage and a series of bad tells both crash a child on one queued tell after another. In an
+// outage, each restart costs a tell, so the delay must grow. The calls that the child has survived
+// between two crashes are the only evidence of bad tells.
+
+import type { FatalTell } from "../exit_reason.ts";
+import type { Child } from "./child_table.ts";
+
+/**
+ * A child that has survived this many calls is stable. It handles a backlog faster than the tells
+ * arrived, so it may never run for `resetAfter`, and the longest delay would renew the backlog.
+ */
+const STABLE_CALLS = 100;
+
+/** The effect of one crash. */
+export interface CrashCount {
+  /** The child's counters after the crash. */
+  readonly counters: Pick<Child, "failures" | "tellFailures">;
+  /** The exponent of the delay before the restart. */
+  readonly exponent: number;
+  /** Whether the supervisor must give up. */
+  readonly exceedsLimit: boolean;
+  /** Whether the crash is put down to a bad tell, and does not count. */
+  readonly isForgiven: boolean;
+}
+
+/** @param maxRestarts the limit of the child's backoff, or `Infinity` */
+export function countCrash(
+  { failures, tellFailures }: Child,
+  maxRestarts: number,
+  fatalTell: FatalTell | undefined,
+): CrashCount {
+  // A long delay loses nothing, but giving up drops the queued tells. With a limit, any other call
+  // therefore ends a series of crashes from queued tells.
+  const hasLimit = maxRestarts < Infinity;
+  if (fatalTell === undefined) {
+    const series = hasLimit ? 0 : tellFailures;
+    return {
+      counters: { failures: failures + 1, tellFailures: series },
+      exponent: failures + series,
+      exceedsLimit: failures >= maxRestarts,
+      isForgiven: false,
+    };
+  }
+  if (fatalTell.survivedCalls >= (hasLimit ? 1 : STABLE_CALLS)) {
+    const counters = { failures, tellFailures: 0 };
+    return { counters, exponent: 0, exceedsLimit: false, isForgiven: true };
+  }
+  return {
+    counters: { failures, tellFailures: tellFailures + 1 },
+    exponent: failures + tellFailures,
+    // The series includes the crash that left the child its tells.
+    exceedsLimit: tellFailures + 1 >= maxRestarts,
+    isForgiven: false,
+  };
+}
