@@ -11,7 +11,7 @@ import type { Child } from "./child_table.ts";
  * A child that has survived this many calls is stable. It handles a backlog faster than the tells
  * arrived, so it may never run for `resetAfter`, and the longest delay would renew the backlog.
  */
-const STABLE_CALLS = 100;
+const STABLE_CALLS = 50;
 
 /** The effect of one crash. */
 export interface CrashCount {
@@ -43,15 +43,17 @@ export function countCrash(
       isForgiven: false,
     };
   }
-  if (fatalTell.survivedCalls >= (hasLimit ? 1 : STABLE_CALLS)) {
-    const counters = { failures, tellFailures: 0 };
+  const isStable = fatalTell.survivedCalls >= STABLE_CALLS;
+  if (isStable || (hasLimit && fatalTell.survivedCalls > 0)) {
+    const counters = { failures: isStable ? 0 : failures, tellFailures: 0 };
     return { counters, exponent: 0, exceedsLimit: false, isForgiven: true };
   }
   return {
     counters: { failures, tellFailures: tellFailures + 1 },
     exponent: failures + tellFailures,
-    // The series includes the crash that left the child its tells.
-    exceedsLimit: tellFailures + 1 >= maxRestarts,
+    // The series includes the crash that left the child its tells. That may have been a sibling's
+    // crash, so the child's first one is never too many.
+    exceedsLimit: tellFailures > 0 && tellFailures + 1 >= maxRestarts,
     isForgiven: false,
   };
 }

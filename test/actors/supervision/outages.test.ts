@@ -82,7 +82,7 @@ for (const placement of ["local", "thread"]) {
 
     it("bad tells of siblings that restart together do not add up to maxRestarts", async () => {
       const flags = { strategy: "one_for_all", intensity: 10 };
-      const options = { placement, backoff: { ...BACKOFF, maxRestarts: 3 } };
+      const options = { placement, backoff: { ...BACKOFF, maxRestarts: 1 } };
       await using t = await start(
         0,
         (saver) =>
@@ -114,6 +114,21 @@ for (const placement of ["local", "thread"]) {
       await t.save([...BURST, ...range(1, 300).map((number) => number % 120 ? number : -1)]);
       const delays = t.list("supervisor.restart").map(({ delay }) => delay);
       assert.deepEqual(delays, [1_000, 2_000, 4_000, 8_000, 1_000, 1_000]);
+    });
+
+    it("one burst in steady traffic does not lead to maxRestarts later", async () => {
+      const backoff = { ...BACKOFF, maxRestarts: 7 };
+      await using t = await start(
+        0,
+        (saver) => supervisor({ intensity: 10 }, [named("saver", saver, { placement, backoff })]),
+      );
+      for (const second of range(0, 400)) {
+        const numbers = second === 65 ? range(-6, 0) : range(second % 20 === 19 ? -1 : 0, 9);
+        for (const number of numbers) t.world.registry.via("saver").tell.save(number);
+        await t.world.advance(1_000);
+      }
+      assert.equal(t.list("supervisor.restart").at(-1).delay, BACKOFF.min);
+      assert.deepEqual(t.list("supervisor.gave_up"), []);
     });
 
     it("bad tells among good ones do not escalate to a backoff above", async () => {
