@@ -38,6 +38,13 @@ const FIGURES = [
 
 const read = (path: string) => readFileSync(join(root(), path), "utf8").replace(/\s+/g, " ");
 
+test("the README states the mean ratio of the Savina workloads", () => {
+  const [, ratio] = /\| Geometric mean \|[^×]*\| ([\d.]+)×/.exec(
+    read("docs/reference/performance.md"),
+  )!;
+  assert.ok(read("README.md").includes(`${ratio} times nact's time`), ratio);
+});
+
 for (const { phrase, row, unit, factor } of FIGURES) {
   test(`the README agrees with the row "${row}" of the performance page`, () => {
     const [, stated] = phrase.exec(read("README.md")) ?? assert.fail(`The README lacks ${phrase}`);

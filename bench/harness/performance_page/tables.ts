@@ -42,7 +42,7 @@ export const TABLES: readonly Table[] = [
     rows: ["failover", "a file"],
   },
   { section: "distance" },
-  { section: "transfer", options: { "--size": "256" }, references: ["rsync", "cp + openssl"] },
+  { section: "transfer", options: { "--size": "64" }, references: ["rsync", "cp + openssl"] },
   { section: "small-files", options: { "--part": "download" }, references: ["rsync"] },
   { section: "crowd", rows: ["peers"] },
   {
