@@ -11,7 +11,7 @@ const start = actor(() => ({ now: () => Date.now() }));
 const watch = child({ id: "watch", name: "watch", start, placement: "thread" });
 const faults = ["clock", "pause"] as const;
 
-test("a random jump of another thread's clock postpones no alarm of a durable key", async () => {
+costly.test("a random jump of another thread's clock postpones no alarm of a durable key", async () => {
   const reminder = actor(async (ctx) => {
     const count = await ctx.state(0);
     ctx.onAlarm(() => count.value++);

@@ -5,6 +5,7 @@ import { describe, it } from "node:test";
 import { actor, child, supervisor } from "../../../src/actor.ts";
 import { CrashReports } from "../../../src/actors/runtime/core/events/crash_reports.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 async function start(options, flags = {}) {
   const [handled, events] = [[], []];
@@ -178,7 +179,7 @@ it("an ask by name rejects if its caller's thread exits during the lookup", asyn
   assert.deepEqual(codes, ["aborted"]);
 });
 
-it("a kill ends a chain of 1,500 children", async () => {
+costly.test("a kill ends a chain of 1,500 children", async () => {
   await using world = await simulate({ seed: 1 });
   const link = actor((ctx) => ({ extend: () => ctx.spawn(link) }));
   const top = await world.spawn(link);

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { actor, child, dynamicSupervisor, supervisor } from "../../../src/actor.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 const BACKOFF = { min: 1_000, max: 30_000, randomFactor: 0 };
 
@@ -80,7 +81,7 @@ for (const placement of ["local", "thread"]) {
       assert.deepEqual(t.saved, [1, 2]);
     });
 
-    it("bad tells of siblings that restart together do not add up to maxRestarts", async () => {
+    costly.test("bad tells of siblings that restart together do not add up to maxRestarts", async () => {
       const flags = { strategy: "one_for_all", intensity: 10 };
       const options = { placement, backoff: { ...BACKOFF, maxRestarts: 1 } };
       await using t = await start(
@@ -94,7 +95,7 @@ for (const placement of ["local", "thread"]) {
       assert.deepEqual(t.list("supervisor.gave_up"), []);
     });
 
-    it("separate bursts do not add up to the maxRestarts of a nested supervisor", async () => {
+    costly.test("separate bursts do not add up to the maxRestarts of a nested supervisor", async () => {
       await using t = await start(0, (saver) => {
         const backoff = { ...BACKOFF, min: 100, maxRestarts: 2 };
         const nested = supervisor({ intensity: 10 }, [named("saver", saver, { backoff })]);
@@ -116,7 +117,7 @@ for (const placement of ["local", "thread"]) {
       assert.deepEqual(delays, [1_000, 2_000, 4_000, 8_000, 1_000, 1_000]);
     });
 
-    it("one burst in steady traffic does not lead to maxRestarts later", async () => {
+    costly.test("one burst in steady traffic does not lead to maxRestarts later", async () => {
       const backoff = { ...BACKOFF, maxRestarts: 7 };
       await using t = await start(
         0,

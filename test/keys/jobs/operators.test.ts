@@ -30,7 +30,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.equal(steps("run").length, 140);
     });
 
-    it("discards the failed jobs of the keys with a prefix, unless it is aborted", async () => {
+    costly.test("discards the failed jobs of the keys with a prefix, unless it is aborted", async () => {
       await using office = await failOnKeys(["x1", "x2", "y1"]);
       const { stored } = office;
       await assert.rejects(stored.discardAll({ signal: AbortSignal.abort() }), /abort/);

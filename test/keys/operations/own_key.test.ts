@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
-import { describe, it, test } from "node:test";
+import { describe, it } from "node:test";
 import {
   actor,
   child,
@@ -125,7 +125,7 @@ describe("work that updates its key through another actor", () => {
   });
 });
 
-test("a key can write the key of the same name in another system", async () => {
+costly.test("a key can write the key of the same name in another system", async () => {
   const start = actor(async (ctx) => {
     const email = await ctx.state("");
     return {

@@ -4,6 +4,7 @@ import { type RunResult, runSchedule, scenario } from "../../../src/lab.ts";
 import { findOverloadNotes } from "../../../src/lab/cluster/notes/overload_notes.ts";
 import { play } from "../core/faults/support.ts";
 import { readSamples } from "../../../src/lab/summary/read_samples.ts";
+import { costly } from "../../support/costly.ts";
 
 const TRIO = "cluster: { peers: 3, tracker: 1 }";
 const PATIENT = "cluster: { peers: 2, tracker: 1, timers: { heartbeat: 5s, timeout: 60s..70s } }";
@@ -115,7 +116,7 @@ test("a search that begins just before the end of the run has no note", async ()
   assert.equal(listNotes(result), "");
 });
 
-test("a note reports a cluster without a tracker, unless a fault removed its quorum", async () => {
+costly.test("a note reports a cluster without a tracker, unless a fault removed its quorum", async () => {
   const distant = await play([], "cluster: { peers: 3, latency: 200ms }");
   assert.match(listNotes(distant.result), /^the cluster had no tracker for \d+% of the run/);
   const { result } = await play(["at: 0s, do: pause, who: 1..2"], TRIO);

@@ -4,6 +4,7 @@ import { FaultRecording } from "../../../src/lab/cluster/faults/fault_recording.
 import { buildReplay, draftReplay } from "../../../src/lab/run/replay.ts";
 import { type ClusterPlan, parseScenario, writeYaml } from "../../../src/lab/scenario/mod.ts";
 import type { PeerView } from "../../../src/p2p/cluster/mod.ts";
+import { costly } from "../../support/costly.ts";
 
 type Event = readonly [at: number, kind: string, data: Record<string, unknown>];
 const IDS = ["peer-1", "peer-2", "peer-3", "peer-4", "peer-5"];
@@ -70,7 +71,7 @@ test("a replay includes forced elections, voter changes and graceful stops", asy
   );
 });
 
-test("a replay hands the role to the live tracker if the simulation elects another", async () => {
+costly.test("a replay hands the role to the live tracker if the simulation elects another", async () => {
   const { schedule, differences } = await buildReplay(toCluster(record([
     fault(1_000, "resign", 1, "peer-2"),
     [1_100, "peer.role", { peer: "peer-5", role: "tracker", epoch: 2 }],

@@ -45,7 +45,7 @@ test("expect.allow excuses progress, and a client that has finished needs no ans
   assert.equal((await run(`params: { flaw: hangs, each: 8 }\nfaults: [${CUT}]`)).verdict, "pass");
 });
 
-test("a server that stays down excuses progress, unless nobody has used it", async () => {
+costly.test("a server that stays down excuses progress, unless nobody has used it", async () => {
   for (const fault of [keepDown("primary"), keepDown("backup"), keepDown("backup", "0ms")]) {
     const result = await run(`params: { flaw: hangs }\nfaults: [${fault}]`);
     assert.equal(progressOf(result)?.verdict, "pass", fault);

@@ -215,7 +215,7 @@ describe("the report of a stuck test", () => {
     assert.ok(message.split("\n").length < 50, message);
   });
 
-  it("is printed to stderr if something else keeps the process alive", async (context) => {
+  costly.test("is printed to stderr if something else keeps the process alive", async (context) => {
     const told = new Promise<string>((resolve) => {
       context.mock.method(console, "error", resolve);
     });

@@ -86,7 +86,7 @@ describe("ctx.real() in simulation", () => {
     assert.match(report, /returns "UPDATE"/);
   });
 
-  it("lets calls that wait for each other overlap, and says so", async () => {
+  costly.test("lets calls that wait for each other overlap, and says so", async () => {
     let partner: (() => void) | undefined;
     const meet = (): Promise<void> =>
       new Promise((resolve) => {

@@ -40,7 +40,7 @@ costly.test("the captions blame a timeout only if a timeout started the election
   assert.doesNotMatch(forced, /timeout/);
 });
 
-test("the captions report two trackers, and promise no safety without a majority quorum", async () => {
+costly.test("the captions report two trackers, and promise no safety without a majority quorum", async () => {
   const text = await narrate(`cluster: { peers: 3, quorum: 1, unsafe: true }
 faults: [{ at: 50ms, do: partition, who: tracker, for: 600ms }]
 until: 700ms`);

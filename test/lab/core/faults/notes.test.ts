@@ -186,21 +186,21 @@ const ORDINARY: readonly Case[] = [
   ["a removal on all peers", [], work("at: 0s, do: remove-file, who: all, file: peer-1-1.bin")],
 ];
 
-for (const [title, faults, more, note] of NOTED) {
-  test(`the summary notes ${title}`, async () => {
+for (const [index, [title, faults, more, note]] of NOTED.entries()) {
+  costly.testIf(index % 2 === 1)(`the summary notes ${title}`, async () => {
     const { notes } = summarise([(await play(faults, more)).result]);
     assert.equal(notes.length, 1, notes.join("\n"));
     assert.match(notes[0]!, note);
   });
 }
 
-for (const [title, faults, more] of ORDINARY) {
-  test(`the summary has no note for ${title}`, async () => {
+for (const [index, [title, faults, more]] of ORDINARY.entries()) {
+  costly.testIf(index > 0)(`the summary has no note for ${title}`, async () => {
     assert.deepEqual(summarise([(await play(faults, more)).result]).notes, []);
   });
 }
 
-test("the summary merges a note of several runs", async () => {
+costly.test("the summary merges a note of several runs", async () => {
   const { result } = await play([], work("at: every 500ms, do: download, who: 2"));
   const runs = [{ ...result, notes: [] }, { ...result, seed: "2" }, { ...result, seed: "3" }];
   assert.match(summarise(runs).notes.join("\n"), /^In 2 of 3 runs, such as seed 2, w1 .*$/);
@@ -230,7 +230,7 @@ test("findIdleRates() reports that `down` ignores other machines", () => {
   assert.match(note!.text, /other machines/);
 });
 
-test("concurrent requests by name and by ID count as one download", async () => {
+costly.test("concurrent requests by name and by ID count as one download", async () => {
   const { result } = await scenario("test", async (c) => {
     await c.start({ peers: 3, files: { perPeer: 1, size: 1_000 }, lines: [{ up: 10_000 }] });
     const { name, fileId } = await c.cluster.peer(3).download("peer-1-1.bin");

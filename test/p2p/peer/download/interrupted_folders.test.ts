@@ -13,7 +13,7 @@ function start(files): Promise<FoldersWorld> {
   return FoldersWorld.start({}, { voters: 1, watch: false, limits, files: { "peer-3": files } });
 }
 
-test("the small files of a folder wait for their holder's restart", async () => {
+costly.test("the small files of a folder wait for their holder's restart", async () => {
   await using world = await start(createFiles(3_500_000, 35));
   const download = world.cluster.peer(2).downloadFolder(FOLDER);
   await world.cluster.time.sleep(1_500);

@@ -9,6 +9,7 @@ import { hashing } from "../../sharing/download_world.ts";
 import { MemoryDisk } from "../../sharing/memory_disk.ts";
 import { virtualClock } from "../../sharing/virtual_clock.ts";
 import { scanAll } from "./test_peer.ts";
+import { costly } from "../../../support/costly.ts";
 
 const FOLDERS = { peer: "peer-1", shared: ["/shared"], downloads: "/downloads" };
 
@@ -194,7 +195,7 @@ test("verifyShared() keeps both versions of a file that may be either edited or 
   assert.notEqual(file?.fileId, damaged[0]?.fileId, "it is shared as what it is now");
 });
 
-test("small files are shared while a large one is hashed", async () => {
+costly.test("small files are shared while a large one is hashed", async () => {
   const { clock, disk, open } = await foldersWith({});
   disk.put("/shared/a large one", new Uint8Array(40 * 2 ** 20));
   disk.put("/shared/small", new Uint8Array(1));
