@@ -66,6 +66,10 @@ class HttpError extends Error {
   get status(): number {
     return this.response.status;
   }
+
+  get hint(): string | undefined {
+    return Reflect.get(this, "details")?.hint;
+  }
 }
 reviveError({ Attempt, Declined, Expired, HttpError, Wrapper });
 
@@ -92,10 +96,16 @@ for (const [way, copyOf] of Object.entries(COPIES)) {
       }
     });
 
-    it("the message of a DOMException can be changed", () => {
-      const copy = copyOf(AbortSignal.abort().reason);
-      copy.message = "while saving";
-      assert.equal(copyOf(copy).message, "while saving");
+    it("the name, message and code of a DOMException can be changed", () => {
+      const changes = { name: "SaveError", message: "while saving", code: "not_saved" };
+      const { name, message, code } = copyOf(Object.assign(copyOf(new Expired()), changes));
+      assert.deepEqual({ name, message, code }, changes);
+    });
+
+    it("a getter without a value follows a field that the receiver sets", () => {
+      const copy = copyOf(new HttpError());
+      copy.details = { hint: "retry" };
+      assert.equal(copy.hint, "retry");
     });
 
     it("a getter that creates further errors is not followed", () => {
