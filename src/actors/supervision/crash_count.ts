@@ -21,14 +21,18 @@ export interface CrashCount {
   readonly exponent: number;
   /** Whether the supervisor must give up. */
   readonly exceedsLimit: boolean;
-  /** Whether the crash is put down to a bad tell, and does not count. */
+  /** Whether the crash is put down to a bad tell or a deliberate stop, and does not count. */
   readonly isForgiven: boolean;
 }
 
-/** @param maxRestarts the limit of the child's backoff, or `Infinity` */
+/**
+ * @param maxRestarts the limit of the child's backoff, or `Infinity`
+ * @param recentRestarts the restarts that currently count toward the supervisor's `intensity`
+ */
 export function countCrash(
   { failures, tellFailures }: Child,
   maxRestarts: number,
+  recentRestarts: number,
   fatalTell: FatalTell | undefined,
 ): CrashCount {
   // A long delay loses nothing, but giving up drops the queued tells. With a limit, any other call
@@ -44,8 +48,10 @@ export function countCrash(
     };
   }
   const isStable = fatalTell.survivedCalls >= STABLE_CALLS;
-  if (isStable || (hasLimit && fatalTell.survivedCalls > 0)) {
-    const counters = { failures: isStable ? 0 : failures, tellFailures: 0 };
+  if (isStable || fatalTell.isGraceful || (hasLimit && fatalTell.survivedCalls > 0)) {
+    // The recent restarts keep their delays, which hold the child below the `intensity`.
+    const kept = isStable ? Math.min(failures, recentRestarts) : failures;
+    const counters = { failures: kept, tellFailures: 0 };
     return { counters, exponent: 0, exceedsLimit: false, isForgiven: true };
   }
   return {

@@ -1,7 +1,7 @@
 // Checks the names in a module's option `neverCrash`.
 
 import { hasName } from "../../actors/runtime/core/faults/actor_directory.ts";
-import { ROOT_NAME } from "../../actors/runtime/core/system_api.ts";
+import { ROOT_NAME } from "../../actors/root_name.ts";
 import type { FaultTarget } from "../../actors/runtime/mod.ts";
 import { printable } from "../../actors/util/text.ts";
 import { suggestAlternatives } from "../core/schedule/problem.ts";

@@ -209,6 +209,70 @@ for (const placement of ["local", "thread"]) {
   });
 }
 
+describe("a child that survives many calls between its exits", () => {
+  const backoff = { min: 10, max: 1_000, randomFactor: 0 };
+
+  it("keeps the delays that hold it below the intensity", async () => {
+    let handled = 0;
+    const worker = actor(() => ({
+      work(number) {
+        if (number % 60 === 59) throw new Error("bad input");
+        handled++;
+      },
+    }));
+    const root = supervisor({ intensity: 12 }, [named("worker", worker, { backoff })]);
+    await using world = await simulate({ seed: 1, root });
+    for (const number of range(0, 3_000)) {
+      world.registry.via("worker").tell.work(number);
+      if (number % 50 === 49) await world.advance(50);
+    }
+    await world.advance(5_000);
+    assert.equal(handled, 2_950);
+  });
+});
+
+describe("a child that calls ctx.stop() in its queued tells restarts after the least delay", () => {
+  for (
+    const [title, getRoot] of [
+      ["with a backoff", (worker) => supervisor({ backoff: BACKOFF }, [worker])],
+      [
+        "with a limit",
+        (worker) => supervisor({ backoff: { ...BACKOFF, maxRestarts: 2 } }, [worker]),
+      ],
+      [
+        "below a backoff",
+        (worker) => supervisor({ backoff: BACKOFF }, [named("nested", supervisor({}, [worker]))]),
+      ],
+    ]
+  ) {
+    it(title, async () => {
+      const handled = [];
+      const worker = actor((ctx) => ({
+        work(number) {
+          handled.push(number);
+          ctx.stop();
+        },
+      }));
+      await using world = await simulate({ seed: 1, root: getRoot(named("worker", worker)) });
+      for (const number of range(0, 10)) world.registry.via("worker").tell.work(number);
+      await world.advance(title === "below a backoff" ? 500 : 10_000);
+      assert.deepEqual(handled, range(0, 10));
+    });
+  }
+});
+
+it("onGiveUp applies if the root gives up on a queued tell", async () => {
+  let calls = 0;
+  const saver = actor(() => ({ save: () => assert.fail("the database is down") }));
+  const backoff = { ...BACKOFF, maxRestarts: 2 };
+  const root = supervisor({ intensity: 10 }, [named("saver", saver, { backoff })]);
+  await using world = await simulate({ seed: 1, root, onGiveUp: () => void calls++ });
+  for (const _ of range(0, 5)) world.registry.via("saver").tell.save();
+  await assert.rejects(world.advance(100_000), { code: "system_closed" });
+  await world.close();
+  assert.equal(calls, 1);
+});
+
 describe("a burst of bad tells does not make a nested supervisor give up", () => {
   for (
     const [title, options] of [
@@ -234,6 +298,19 @@ describe("a burst of bad tells does not make a nested supervisor give up", () =>
     });
     await t.save(BURST);
     assert.deepEqual([t.saved, t.list("supervisor.gave_up")], [[7], []]);
+  });
+
+  it("if a sibling would not return after the backoff", async () => {
+    let added;
+    await using t = await start(0, (saver) => {
+      added = named("added", saver);
+      const nested = supervisor({}, [named("saver", saver)]);
+      return supervisor({ backoff: BACKOFF }, [named("nested", nested)]);
+    });
+    await t.world.registry.via("nested").ask.startChild(added);
+    await t.save(BURST);
+    await t.world.registry.via("added").ask.save(8);
+    assert.deepEqual(t.saved, [7, 8]);
   });
 
   it("if the child would not return after the backoff", async () => {

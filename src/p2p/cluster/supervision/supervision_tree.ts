@@ -7,7 +7,7 @@ import {
   NoProcError,
   type Protocol,
 } from "../../../actors/mod.ts";
-import { ROOT_NAME } from "../../../actors/runtime/core/system_api.ts";
+import { ROOT_NAME } from "../../../actors/root_name.ts";
 import { child, type SupervisorProtocol } from "../../../actors/supervision/mod.ts";
 import { controlledSupervisor, type RestartHolds } from "../../../actors/supervision/supervisor.ts";
 import type { ClusterContext } from "../context.ts";
