@@ -85,6 +85,19 @@ describe("BroadcastChannel in a simulation", () => {
     }
   });
 
+  it("does not call the close() of a subclass while it opens", () =>
+    inActor(() => {
+      let closes = 0;
+      class Bus extends BroadcastChannel {
+        override close(): void {
+          closes++;
+          super.close();
+        }
+      }
+      new Bus("bus").close();
+      assert.equal(closes, 1);
+    }));
+
   it("exchanges messages with a channel of the test", async () => {
     await using world = await simulate({ seed: 1 });
     await inThread(world, () => {

@@ -28,7 +28,8 @@ const openedByActors = new WeakSet<Channel>();
 
 const open: VirtualImplementation = ({ environment, real }) => {
   const channel = ENVIRONMENT.run(undefined, real) as Channel;
-  channel.close();
+  // A subclass may override `close`, and its constructor has not finished yet.
+  RealChannel.prototype.close.call(channel);
   openedByActors.add(channel);
   if (environment.hasExited()) return channel;
   const exitListener = environment.onExit(() => simulated.delete(channel));
