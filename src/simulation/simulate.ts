@@ -187,6 +187,8 @@ interface StartHooks {
   readonly watchdog?: StallWatchdog | undefined;
   /** Dense faults, in addition to those of `faultSchedule`. */
   readonly series?: FaultSeries | undefined;
+  /** Whether to leave out the crashes of `faultSchedule` that would make the root give up. */
+  readonly sparesRoot?: boolean | undefined;
   /** Called before the first thread starts. */
   prepare?(resources: SharedResources): void;
 }
@@ -194,7 +196,7 @@ interface StartHooks {
 /** Implements {@linkcode simulate}. */
 export async function createTestWorld(
   options: SimulationOptions,
-  { watchdog, series, prepare }: StartHooks = {},
+  { watchdog, series, sparesRoot, prepare }: StartHooks = {},
 ): Promise<TestWorld> {
   checkKeys(options, WORLD_OPTIONS);
   if ((options.runtime ?? "simulation") !== "simulation") {
@@ -216,6 +218,7 @@ export async function createTestWorld(
     new Nemesis(simulated.resources, system.faults as HostedFaults, {
       schedule: faultSchedule,
       series,
+      sparesRoot,
     }, seed);
   const own: Omit<TestWorld, GetterName> = {
     system,

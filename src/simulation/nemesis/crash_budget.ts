@@ -4,6 +4,7 @@ import type { ActorCell } from "../../actors/cell/actor_cell.ts";
 import { type ActorId, nodeOf } from "../../actors/ids.ts";
 import type { SystemEvent } from "../../actors/mod.ts";
 import type { FaultTarget } from "../../actors/runtime/core/faults/api.ts";
+import { ROOT_NAME } from "../../actors/root_name.ts";
 import { SUPERVISOR_READERS } from "../../actors/supervision/child_readers.ts";
 import { mapValues } from "../../actors/supervision/persistent_collections.ts";
 import type { SharedResources } from "../shared_resources.ts";
@@ -54,6 +55,11 @@ export class CrashBudget {
     if (recent.length >= crashes) return false;
     this.#crashes.set(supervisor, [...recent, now]);
     return true;
+  }
+
+  /** Returns whether the root supervisor restarts `target`. */
+  isChildOfRoot(target: FaultTarget): boolean {
+    return this.#limitOf(target).supervisor?.name === ROOT_NAME;
   }
 
   /** Returns whether `event` is a restart that takes a supervisor beyond the share of the budget. */

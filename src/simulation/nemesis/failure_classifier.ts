@@ -59,7 +59,10 @@ export class FailureClassifier {
   /** Returns a reason if injected faults explain `error`, or `undefined` for a real failure. */
   findInconclusiveReason(error: unknown): string | undefined {
     if (this.#hadOwnError) return undefined;
-    if (this.#gaveUp) return "a supervisor exceeded its restart limit";
+    if (this.#gaveUp) {
+      return "a supervisor exceeded its restart limit (raise its intensity; if onGiveUp is set, " +
+        "the root is not restarted)";
+    }
     const isUnavailable = error instanceof ActorError && stemsFromUnavailability(error);
     const isStuck = error instanceof NotReachedError || error instanceof StalledError;
     if (this.#lostActor !== undefined && (isUnavailable || isStuck)) {

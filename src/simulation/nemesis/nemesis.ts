@@ -30,12 +30,16 @@ export interface InjectedFault {
 
 /** Injects a list of planned faults (a schedule) into a running test. */
 export class Nemesis extends MomentWatcher {
+  /** Whether a scheduled crash was left out because of the root's restart limit. */
+  hasSparedRoot = false;
   #askGraceMs: number;
   readonly #resources: SharedResources;
   readonly #faults: HostedFaults;
   readonly #seed: string;
   /** Set if the run has dense faults. A schedule's crashes all begin, so that it replays exactly. */
   readonly #budget: CrashBudget | undefined;
+  /** Set if the run has a random schedule, whose crashes must not make the root give up. */
+  readonly #rootBudget: CrashBudget | undefined;
   readonly #begun: ScheduledFault[] = [];
   #injected: InjectedFault[] = [];
   /** The events that deliver the held results of real calls. */
@@ -48,7 +52,7 @@ export class Nemesis extends MomentWatcher {
   constructor(
     resources: SharedResources,
     faults: HostedFaults,
-    { schedule, series }: RunFaults,
+    { schedule, series, sparesRoot }: RunFaults,
     seed: string,
   ) {
     super(resources, faults, { schedule, series });
@@ -56,6 +60,7 @@ export class Nemesis extends MomentWatcher {
     this.#faults = faults;
     this.#seed = seed;
     this.#budget = series && new CrashBudget(resources);
+    this.#rootBudget = sparesRoot ? new CrashBudget(resources) : undefined;
     this.#askGraceMs = schedule.length === 0 && series === undefined
       ? 0
       : schedule.reduce((sum, fault) => sum + (fault.for ?? 0), RECOVERY_MS);
@@ -195,6 +200,10 @@ export class Nemesis extends MomentWatcher {
   #crash({ for: ms, unsynced = "chance" }: ScheduledFault, target: Victim): boolean {
     if (!target.supervised && target.actor?.cell.key === undefined) return false;
     if (this.#budget?.take(target) === false) return false;
+    if (this.#rootBudget?.isChildOfRoot(target) && !this.#rootBudget.take(target)) {
+      this.hasSparedRoot = true;
+      return false;
+    }
     const withdraw = this.#resources.recorder?.expectRandomFault("crash", target.name);
     // Only a supervisor can postpone the restart, and the parent of a key may be another actor.
     const hold = ms !== undefined && target.supervised && { for: ms };

@@ -82,6 +82,8 @@ export interface Profile {
 export interface RunFaults {
   readonly schedule: readonly ScheduledFault[];
   readonly series?: FaultSeries | undefined;
+  /** Whether to leave out the scheduled crashes that would exceed the root's restart limit. */
+  readonly sparesRoot?: boolean | undefined;
 }
 
 /** A moment that a run has reached, and the faults that begin just before it. */

@@ -15,6 +15,9 @@ const MIN_CONCLUSIVE_WORLDS = 10;
 /** Bounds the cost of a search whose names differ in each run. */
 const MAX_KEPT_NAMES = 1_000;
 
+const SPARED_ROOT = "Some crashes were left out, because onGiveUp ends the system if the root " +
+  "gives up. To test them, raise the root's intensity, or omit onGiveUp.";
+
 /** Counters by name. A missing counter is 0. */
 type Counts<Name extends string = string> = Readonly<Partial<Record<Name, number>>>;
 
@@ -22,7 +25,13 @@ type Counts<Name extends string = string> = Readonly<Partial<Record<Name, number
 export interface Coverage {
   readonly happened: Happened;
   readonly counts: Counts<
-    "worlds" | "pauses" | "cancelledAsks" | "inconclusive" | "calmed" | RandomFaultKind
+    | "worlds"
+    | "pauses"
+    | "cancelledAsks"
+    | "inconclusive"
+    | "calmed"
+    | "sparedRoot"
+    | RandomFaultKind
   >;
   /** For each supervised actor or group, how often it crashed after it had handled a message. */
   readonly crashes: Counts;
@@ -216,6 +225,7 @@ export function describeCoverage(
     ...(spared.length > 0
       ? [`Never crashed after handling a message: ${formatNames(spared, Infinity)}.`]
       : []),
+    ...(counts.sparedRoot ? [SPARED_ROOT] : []),
     ...faultLimits ?? [],
   ];
 }

@@ -235,8 +235,8 @@ async function search(
       progress.update(() => `seed ${seed} failed; shrinking the failure, run ${reruns}`);
       return runTrial(otherSeed, checkedTest, options);
     };
-    const { startSeries, ...given } = options;
-    const replayed = startSeries ? { ...given, faultSchedule: trial.begun } : given;
+    const { startSeries, sparesRoot, ...given } = options;
+    const replayed = startSeries || sparesRoot ? { ...given, faultSchedule: trial.begun } : given;
     const found: Failure = { seed, trial, world: replayed, more: [] };
     if (trial.hasStalled) throw createSeedError(found);
     // State that the first run left behind can even keep the second world from starting.
@@ -259,7 +259,9 @@ async function search(
     const { latency = planner.latencyOf(seed) } = world;
     const { schedule, ...dense } = planner.planOf(seed);
     const faultSchedule = [...schedule, ...planner.slowCallsOf(seed)];
-    return { ...world, ...dense, latency, faultSchedule };
+    // With `onGiveUp`, the root's exit ends the run. Dense crashes respect every restart limit.
+    const sparesRoot = world.onGiveUp !== undefined && dense.startSeries === undefined;
+    return { ...world, ...dense, sparesRoot, latency, faultSchedule };
   };
   let coverage: Coverage | undefined;
   const orders = new OrderingCounter();

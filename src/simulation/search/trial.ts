@@ -9,7 +9,7 @@ import { formatWaits, StrayError, TimeStandsError } from "../errors.ts";
 import { FailureClassifier } from "../nemesis/failure_classifier.ts";
 import type { FaultPlan } from "../nemesis/fault_planner.ts";
 import type { InjectedFault, Nemesis } from "../nemesis/nemesis.ts";
-import type { Profile } from "../nemesis/profile.ts";
+import type { Profile, RunFaults } from "../nemesis/profile.ts";
 import { describeScheduledFault, type ScheduledFault } from "../nemesis/schedule.ts";
 import { createTestWorld, internalsOf, type TestWorld } from "../simulate.ts";
 import { buildFailureTrace } from "../trace/failure_trace.ts";
@@ -24,8 +24,11 @@ import { isError } from "../../actors/util/is_error.ts";
 /** A test function that receives a new simulated world. The test fails if the function throws. */
 export type SeedTest = (world: TestWorld) => Promise<void>;
 
-/** The options of a world, and the dense faults of its seed. */
-export type TrialOptions = Omit<SimulationOptions, "seed"> & Pick<FaultPlan, "startSeries">;
+/** The options of a world, and the settings of its seed's random faults. */
+export type TrialOptions =
+  & Omit<SimulationOptions, "seed">
+  & Pick<FaultPlan, "startSeries">
+  & Pick<RunFaults, "sparesRoot">;
 
 export interface Trial {
   /** Undefined if the test passed, or if injected faults explain its failure. */
@@ -54,10 +57,11 @@ export interface Trial {
 export async function runTrial(
   seed: number,
   test: SeedTest,
-  { startSeries, ...options }: TrialOptions,
+  { startSeries, sparesRoot, ...options }: TrialOptions,
 ): Promise<Trial> {
   const watchdog = new StallWatchdog(seed, options.stallTimeout);
-  const world = await createTestWorld({ ...options, seed }, { watchdog, series: startSeries?.() });
+  const series = startSeries?.();
+  const world = await createTestWorld({ ...options, seed }, { watchdog, series, sparesRoot });
   const trial = await runTest(world, test, watchdog);
   try {
     await watchdog.watch(world.close(), internalsOf(world).simulated.resources);
@@ -115,6 +119,7 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
   const counts: Record<string, number> = { worlds: 1, pauses, cancelledAsks };
   if (inconclusiveReason !== undefined) counts["inconclusive"] = 1;
   if (nemesis?.isCalmed) counts["calmed"] = 1;
+  if (nemesis?.hasSparedRoot) counts["sparedRoot"] = 1;
   for (const { fault } of injected) counts[fault.do] = (counts[fault.do] ?? 0) + 1;
   const passed = {
     failure,

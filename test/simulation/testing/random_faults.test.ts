@@ -54,6 +54,33 @@ describe("everySeed() with random faults", () => {
     assert.doesNotMatch(late, /TCP/);
   });
 
+  describe("and onGiveUp", () => {
+    const options: SeedOptions = { faults: ["crash"], onGiveUp: "exit" };
+    const callOften: SeedTest = async (world) => {
+      for (let i = 0; i < 20; i++) await callEcho(world).catch(() => {});
+      await world.calm();
+      await callEcho(world);
+    };
+
+    it("leaves out the crashes that would make the root give up, and says so", async (t) => {
+      const { mock } = t.mock.method(console, "error", () => {});
+      await everySeed(6, callOften, { ...options, root: supervised(echo, { intensity: 1 }) });
+      assert.match(mock.calls[0]!.arguments[0], /^6 seeds passed[^]*left out, because onGiveUp/);
+    });
+
+    it("still makes a supervisor below the root give up", async () => {
+      const start = supervised(echo, { intensity: 1 });
+      const root = supervisor({}, [child({ id: "services", start })]);
+      const sometimes = ["supervisor.gave_up"];
+      await everySeed(6, callOften, { ...options, root, sometimes, onDone() {} });
+    });
+
+    it("names both options if the root gives up in most seeds", async () => {
+      const root = supervised(echo, { intensity: 0 });
+      await assert.rejects(everySeed(10, callOften, { ...options, root }), /intensity.*onGiveUp/);
+    });
+  });
+
   it("reports a failure that needs no fault without faults", async () => {
     const { message } = await failureOf(everySeed(() => assert.fail("always"), { faults: true }));
     assert.match(message, /No fault was injected[^]*simulate\(\{ seed: 1 \}\)$/);
