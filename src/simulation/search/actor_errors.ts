@@ -1,10 +1,12 @@
 // Notices the errors with which actors crash in a search. A simulation prints no crash reports.
 
-import { type ExitReason, Refusal, type SystemEvent } from "../../actors/mod.ts";
+import { listCauses } from "../../actors/error_causes.ts";
+import { DiskError, type ExitReason, Refusal, type SystemEvent } from "../../actors/mod.ts";
 import { isUserLocation, listLocations } from "../../actors/runtime/core/stack_frames.ts";
 import { stemsFromUnavailability } from "../nemesis/failure_classifier.ts";
 import type { Nemesis } from "../nemesis/nemesis.ts";
 import { internalsOf, type TestWorld } from "../simulate.ts";
+import { DISK_FAILURE_CODES } from "../trace/trace_recorder.ts";
 
 export interface Crash {
   /** The actor's name, or else its ID. */
@@ -16,7 +18,7 @@ export interface Crash {
 export const EXIT_FAILURES: WeakSet<object> = new WeakSet();
 
 /** Returns the crash that `event` reports, unless an injected fault has caused its error. */
-export function findCrash(event: SystemEvent, nemesis: Nemesis | undefined): Crash | undefined {
+function findCrash(event: SystemEvent, nemesis: Nemesis | undefined): Crash | undefined {
   if (event.kind !== "actor.crashed" && event.kind !== "actor.exited") return undefined;
   const reason = event.data["reason"] as ExitReason;
   if (reason.kind !== "error") return undefined;
@@ -24,6 +26,32 @@ export function findCrash(event: SystemEvent, nemesis: Nemesis | undefined): Cra
   if (event.data["declined"] && !(reason.error instanceof Refusal)) return undefined;
   if (nemesis?.isDisturbed && stemsFromUnavailability(reason.error)) return undefined;
   return { name: event.name ?? String(event.actor), error: reason.error };
+}
+
+/**
+ * Like {@linkcode findCrash}, for the warning of a test that does not set `failOnError`. Also ignores
+ * a start that `init` has refused, and the errors that the test's own faults explain.
+ */
+export function findUnexpectedCrash(event: SystemEvent, testWorld: TestWorld): Crash | undefined {
+  const crash = findCrash(event, internalsOf(testWorld).nemesis);
+  if (crash === undefined || event.data["declined"]) return undefined;
+  if (listCauses(crash.error).some(isInjectedDiskError)) return undefined;
+  return stemsFromUnavailability(crash.error) && hadOwnFault(testWorld) ? undefined : crash;
+}
+
+/** A simulated disk fails with these codes only because of its rules or a fault. */
+function isInjectedDiskError(error: Error): boolean {
+  return error instanceof DiskError && DISK_FAILURE_CODES.includes(error.code);
+}
+
+/** Returns whether the test has injected a fault, in a run that has had no random fault. */
+function hadOwnFault(testWorld: TestWorld): boolean {
+  const { nemesis, simulated } = internalsOf(testWorld);
+  if (nemesis !== undefined && nemesis.injected.length > 0) return false;
+  const { happened } = testWorld;
+  // The controls of `world.world` emit no events.
+  return happened.lost > 0 || happened.crashes > 0 || simulated.resources.world.pauses > 0 ||
+    Object.keys(happened).some((kind) => kind.startsWith("fault."));
 }
 
 export function describeCrash({ name, error }: Crash, seed: string): string {

@@ -88,9 +88,9 @@ export interface SeedOptions extends Omit<SimulationOptions, "seed"> {
   readonly onDone?: (happened: Happened, seen: Seen) => void;
   /**
    * Whether the test fails when an actor exits with an error. To decide for each exit, pass a
-   * function that receives the actor's name and the error. Exits caused by faults that the test
-   * injects never fail the test. By default, the test passes, so that it can exercise restarts, and
-   * a warning shows the first error. `false` turns that warning off.
+   * function that receives the actor's name and the error. An injected crash, or a call that fails
+   * under random faults, never fails the test. By default, the test passes, so that it can exercise
+   * restarts, and a warning shows the first unexpected error. `false` turns that warning off.
    */
   readonly failOnError?: boolean | ((name: string, error: Error) => boolean);
   /**

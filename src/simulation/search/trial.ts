@@ -16,7 +16,7 @@ import { buildFailureTrace } from "../trace/failure_trace.ts";
 import { escapeTraceText, formatNames } from "../trace/format_value.ts";
 import type { Happened, TraceEntry } from "../trace/trace_recorder.ts";
 import { describeUnfinished, NOT_SIMULATED } from "../waits.ts";
-import { type Crash, describeCrash, findCrash } from "./actor_errors.ts";
+import { type Crash, describeCrash, findUnexpectedCrash } from "./actor_errors.ts";
 import { type Coverage, HistoryObserver } from "./coverage.ts";
 import { StallWatchdog } from "./stall_watchdog.ts";
 import { isError } from "../../actors/util/is_error.ts";
@@ -83,7 +83,7 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
   let firstCrash: Crash | undefined;
   simulated.observeEvents((event) => {
     classifier?.observe(event);
-    firstCrash ??= findCrash(event, nemesis);
+    firstCrash ??= findUnexpectedCrash(event, world);
   });
   let stray: StrayError | undefined;
   const recordStray: typeof resources.onUncaughtError = (error, threadName) => {

@@ -54,7 +54,7 @@ export interface TraceEntry {
 const MIN_KEPT_ENTRIES = 5_000;
 
 /** Other codes, such as `ENOENT` for a missing file, are ordinary results of a healthy disk. */
-const DISK_FAILURE_CODES: readonly string[] = ["EIO", "ENOSPC", "EROFS"];
+export const DISK_FAILURE_CODES: readonly string[] = ["EIO", "ENOSPC", "EROFS"];
 
 /** Records the event trace of one simulation: messages, replies, timers, faults and failures. */
 export class TraceRecorder {

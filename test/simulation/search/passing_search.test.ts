@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { actor, keyed, supervisor } from "../../../src/actor.ts";
+import { actor, keyed, refuse, supervisor } from "../../../src/actor.ts";
 import { everySeed } from "../../../src/testing.ts";
 import { warningsIn } from "../../support/spelling.ts";
+import { inThread } from "../testing/in_actor.ts";
 
 const idle = actor(() => ({}));
 
@@ -41,6 +42,47 @@ describe("everySeed() without a failing seed", () => {
     };
     assert.deepEqual(await warningsIn(() => everySeed(1, cancelStart)), []);
     await everySeed(1, cancelStart, { failOnError: true });
+  });
+
+  it("does not warn about a refused start, which fails only with failOnError", async () => {
+    const start = (world) => assert.rejects(world.spawn(actor(() => refuse("unknown user"))));
+    assert.deepEqual(await warningsIn(() => everySeed(1, start)), []);
+    await assert.rejects(everySeed(1, start, { failOnError: true }), /unknown user/);
+  });
+
+  it("does not warn about an injected disk error, but about a later error", async () => {
+    const saver = actor(async (ctx) => {
+      const count = await ctx.store("/count", 0);
+      return { save: () => count.set(1).catch((cause) => assert.fail(new Error("", { cause }))) };
+    });
+    const fillDisk = async (world) => {
+      const ref = await world.spawn(saver, undefined, { name: "saver" });
+      world.faults.disk("saver", { full: true });
+      await assert.rejects(ref.ask.save());
+      await assert.rejects(inThread(world, () => JSON.parse("{"), "parser"));
+    };
+    assert.match((await warningsIn(() => everySeed(1, fillDisk))).join(), /^In seed 1, parser/);
+    await assert.rejects(everySeed(1, fillDisk, { failOnError: true }), /saver exited/);
+  });
+
+  it("warns about a failed call only if the test has injected no fault", async () => {
+    const slow = actor((ctx) => ({ work: () => ctx.sleep(1_000) }));
+    const caller = actor((ctx) => ({
+      call: () => ctx.registry.via("slow").with({ timeout: 100 }).ask.work(),
+    }));
+    const search = (inject, options = {}) =>
+      everySeed(1, async (world) => {
+        await world.spawn(slow, undefined, { name: "slow" });
+        const ref = await world.spawn(caller, undefined, { name: "caller" });
+        inject(world);
+        await assert.rejects(ref.ask.call());
+      }, options);
+    const partition = ({ faults }) => faults.partition([["caller"], ["slow"]]);
+    const block = ({ world }) => world.link("caller", "slow", { blocked: true });
+    assert.deepEqual(await warningsIn(() => search(partition)), []);
+    assert.deepEqual(await warningsIn(() => search(block)), []);
+    assert.match((await warningsIn(() => search(() => {}))).join(), /caller crashed/);
+    await assert.rejects(search(partition, { failOnError: true }), /caller exited/);
   });
 
   it("fails if a fault targets a name that no seed had", async () => {
