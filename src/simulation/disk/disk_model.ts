@@ -430,7 +430,7 @@ export class DiskModel {
     let n = 0;
     for (const [path, inode] of this.#names) {
       if (inode.unsynced.length === 0) continue;
-      const seen = keepSeenChanges(inode, thread, (witness) => report?.spare(path, witness));
+      const seen = keepSeenChanges(inode, thread, (witness) => report?.spareWrite(path, witness));
       if (seen === inode.unsynced.length) continue;
       for (const change of inode.unsynced.splice(0, seen)) applyChange(inode.durable, change);
       for (const change of inode.unsynced) {
@@ -456,7 +456,7 @@ export class DiskModel {
       else if (thread !== undefined && entry.by === thread) {
         entry.by = undefined;
         if (entry.added?.inode.kind !== "file") continue;
-        report?.spare(entry.added.path, this.#observations.findWitness(entry));
+        report?.spareEntry(entry.added.path, this.#observations.findWitness(entry));
       }
     }
     this.#journal = [...kept];

@@ -156,7 +156,7 @@ export class SimulatedDisk {
       // A failed operation has not changed the disk, and the crash proceeds.
       attempt(work);
     }
-    const report = new CrashReport();
+    const report = new CrashReport(unfinished);
     for (const { access, operation, path } of unfinished.slice(done)) {
       if (access !== "looks") report.addOperation(operation, path);
     }

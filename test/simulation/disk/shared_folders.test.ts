@@ -132,6 +132,43 @@ describe("a crash in a shared folder", () => {
     assert.deepEqual(await run("meter", "orders"), []);
   });
 
+  /** Crashes a writer during the last of its `steps`, after a reader has seen the earlier steps. */
+  const crashDuring = (steps: string[], reads: "get" | "list") =>
+    warningsIn(async () => {
+      await using world = await simulate({ seed: 1, latency: () => 0 });
+      const spooler = actor(async ({ disk }) => {
+        const file = await disk.open("/tmp/job.tmp", "create");
+        return {
+          write: () => file.write(Uint8Array.of(7), 0),
+          sync: () => file.sync(),
+          rename: () => disk.renameNew("/tmp/job.tmp", "/tmp/job"),
+          syncFolder: () => disk.syncDirectory("/tmp"),
+          look: () => disk.stat("/tmp/other"),
+        };
+      });
+      const writer = await world.spawn(spooler, undefined, { name: `writer-${steps.join("-")}` });
+      const reader = await world.spawn(clerk);
+      for (const step of steps.slice(0, -1)) await writer.ask[step]();
+      await reader.ask[reads](reads === "get" ? "/tmp/job.tmp" : "/tmp");
+      world.world.disk(`writer-${steps.join("-")}`).change({ latency: () => 50 });
+      writer.tell[steps.at(-1)!]();
+      await world.advance(10);
+      world.world.crash(writer, { unsynced: "lost" });
+    });
+
+  it("does not warn about a file that its thread was still writing or syncing", async () => {
+    const steps = ["write", "sync", "rename", "syncFolder"];
+    for (let count = 1; count <= steps.length; count++) {
+      assert.deepEqual(await crashDuring(steps.slice(0, count), "list"), []);
+    }
+    assert.deepEqual(await crashDuring(["write", "sync"], "get"), []);
+  });
+
+  it("warns if the interrupted operation would not have synced the file", async () => {
+    assert.equal((await crashDuring(["write", "write"], "get")).length, 1);
+    assert.equal((await crashDuring(["write", "sync", "look"], "list")).length, 1);
+  });
+
   it("does not warn about a store's write that another thread has seen", async () => {
     const warnings = await warningsIn(async () => {
       await using world = await simulate({ seed: 1, latency: () => 0 });
