@@ -370,10 +370,8 @@ export class SharedResources {
   crashDisk(disk: SimulatedDisk, options: CrashOptions, loop?: ThreadLoop): void {
     const thread = loop?.threadName;
     const { losses, spared } = disk.crash(options, thread);
-    for (const text of losses) {
-      const [owner] = this.#disks.entries().find(([, each]) => each === disk)!;
-      this.traceDisk(owner, text);
-    }
+    const [owner] = this.#disks.entries().find(([, each]) => each === disk)!;
+    for (const text of losses) this.traceDisk(owner, text);
     if (spared === undefined || sparedPairs.has(`${thread} ${spared.witness}`)) return;
     // A store syncs its file and its temporary file before its write ends.
     if (loop?.storeWrites.values().some(({ path }) => spared.path.startsWith(path))) return;
@@ -381,7 +379,7 @@ export class SharedResources {
     warnOnce(
       `The crash of ${thread} could not lose its unsynced data in ${spared.path}, because the ` +
         `thread ${spared.witness} has seen it in a shared folder. A missing sync goes unnoticed ` +
-        `there. To test it, call world.world.disk("${thread}").crash() after the crash.`,
+        `there. To test it, call world.world.disk("${owner}").crash() after the crash.`,
     );
   }
 

@@ -132,6 +132,17 @@ describe("a crash in a shared folder", () => {
     assert.deepEqual(await run("meter", "orders"), []);
   });
 
+  it("names the actor's disk in the warning, if its thread has another name", async () => {
+    const warnings = await warningsIn(async () => {
+      await using world = await simulate({ seed: 1, threads: { io: { size: 1 } } });
+      const log = await world.spawn(clerk, undefined, { name: "log", placement: { pool: "io" } });
+      await log.ask.put("/tmp/shop/orders");
+      await (await world.spawn(clerk)).ask.get("/tmp/shop/orders");
+      world.world.crash(log, { unsynced: "lost" });
+    });
+    assert.match(warnings.join(), /world\.world\.disk\("log"\)\.crash\(\)/);
+  });
+
   /** Crashes a writer during the last of its `steps`, after a reader has seen the earlier steps. */
   const crashDuring = (steps: string[], reads: "get" | "list") =>
     warningsIn(async () => {
