@@ -68,6 +68,21 @@ describe("util.throttle() in an actor", { skip }, () => {
     assert.equal((await throttle({ concurrency: 1 }))[0], "0@0 1@0.8 2@1.3 3@1.8");
   });
 
+  it("starts afresh in a later world, if a shared module keeps it", async () => {
+    let kept;
+    for (const _world of [1, 2]) {
+      const seconds = await inActor(async () => {
+        kept ??= util.throttle((ms) => timers.setTimeout(ms), 1, 1_000, { concurrency: 1 });
+        await Promise.all([kept(1), kept(1)]);
+        // One call is still running, and another is waiting, when the world closes.
+        void [kept(1e9), kept(1)];
+        await timers.setTimeout(2_000);
+        return Math.round(performance.now() / 1_000);
+      });
+      assert.equal(seconds, 3);
+    }
+  });
+
   it("drops the calls that may not wait", async () => {
     assert.equal((await throttle({ overflow: "drop" }))[1], "0 1 ERR_THROTTLED ERR_THROTTLED");
     assert.equal((await throttle({ maxPending: 1 }))[1], "0 1 2 ERR_THROTTLED");

@@ -3,7 +3,7 @@
 
 import util from "node:util";
 import type { SimulatedEnvironment } from "../../ambient.ts";
-import { type Fn, patchFunctions } from "./patch.ts";
+import { ENVIRONMENT, type Fn, patchFunctions } from "./patch.ts";
 import { abortError, delayOf, VirtualTimer } from "./time.ts";
 
 type Call = PromiseWithResolvers<unknown> & { readonly args: unknown[] };
@@ -14,21 +14,29 @@ class Limiter {
   readonly wrapper: Fn;
   waiting: Call[] = [];
   timer: VirtualTimer | undefined;
-  readonly #environment: SimulatedEnvironment;
+  /** The thread whose clock and timers the limiter uses. */
+  environment: SimulatedEnvironment;
+  readonly #onMove: () => void;
   #hasRef = true;
 
-  /** @param onCancel resets the limiter's own state */
+  /**
+   * @param onCancel resets the limiter's own state
+   * @param onMove forgets the calls of an exited thread
+   */
   constructor(
     environment: SimulatedEnvironment,
     fn: Fn,
     signal: AbortSignal | undefined,
     onCall: (call: Call) => void,
     onCancel: () => void = () => {},
+    onMove: () => void = () => {},
   ) {
-    this.#environment = environment;
+    this.environment = environment;
+    this.#onMove = onMove;
     const wrapper = (...args: unknown[]): Promise<unknown> => {
       if (signal?.aborted) return Promise.reject(abortError(signal.reason));
       const call = { ...Promise.withResolvers(), args };
+      this.leaveExitedThread();
       onCall(call);
       return call.promise;
     };
@@ -51,6 +59,19 @@ class Limiter {
     });
   }
 
+  /**
+   * A shared module can keep a limiter after its thread has exited or its world has closed. The
+   * limiter then starts afresh in the calling thread.
+   */
+  leaveExitedThread(): void {
+    const caller = ENVIRONMENT.getStore();
+    if (caller === undefined || caller.hasExited() || !this.environment.hasExited()) return;
+    this.clearTimer();
+    this.waiting = [];
+    this.environment = caller;
+    this.#onMove();
+  }
+
   #setRef(hasRef: boolean): Fn {
     this.#hasRef = hasRef;
     this.timer?.[hasRef ? "ref" : "unref"]();
@@ -63,7 +84,7 @@ class Limiter {
       this.clearTimer();
       onDue();
     };
-    this.timer = new VirtualTimer(this.#environment, fire, [], delayOf(ms));
+    this.timer = new VirtualTimer(this.environment, fire, [], delayOf(ms));
     this.#setRef(this.#hasRef);
   }
 
@@ -134,19 +155,23 @@ function throttle(
 ): Fn {
   /** For each recent call, when it stops counting. Unless `strict`, a window's calls share that time. */
   let expiries: number[] = [];
-  let running = 0;
-  const now = (): number => Math.floor(environment.clock.now());
+  const running = new Set<Call>();
+  const now = (): number => Math.floor(limiter.environment.clock.now());
   const canStart = (): boolean => {
     expiries = expiries.filter((expiry) => expiry > now());
-    return running < concurrency && expiries.length < limit;
+    return running.size < concurrency && expiries.length < limit;
   };
-  const isFree = (): boolean => !signal?.aborted && limiter.waiting.length === 0 && canStart();
-  const start = ({ args, resolve }: Call): void => {
+  const isFree = (): boolean => {
+    limiter.leaveExitedThread();
+    return !signal?.aborted && limiter.waiting.length === 0 && canStart();
+  };
+  const start = (call: Call): void => {
+    const { args, resolve } = call;
     expiries.push(strict ? now() + intervalMs : expiries[0] ?? now() + intervalMs);
-    running++;
+    running.add(call);
     const result = Promise.try(() => fn.apply(limiter.wrapper, args));
     const end = (): void => {
-      running--;
+      running.delete(call);
       startWaiting();
     };
     resolve(result);
@@ -154,10 +179,10 @@ function throttle(
   };
   const startWaiting = (): void => {
     while (limiter.waiting.length > 0 && canStart()) start(limiter.waiting.shift()!);
-    const needsTimer = limiter.waiting.length > 0 && running < concurrency;
+    const needsTimer = limiter.waiting.length > 0 && running.size < concurrency;
     if (needsTimer && !limiter.timer) limiter.setTimer(expiries[0]! - now(), startWaiting);
   };
-  const limiter: Limiter = new Limiter(environment, fn, signal, (call) => {
+  const onCall = (call: Call): void => {
     if (isFree()) return start(call);
     if (overflow !== "drop" && limiter.waiting.length < maxPending) {
       limiter.waiting.push(call);
@@ -166,8 +191,16 @@ function throttle(
     const error = new Error("The call was dropped by the throttled function");
     call.promise.catch(() => {});
     call.reject(Object.assign(error, { code: "ERR_THROTTLED" }));
-  }, () => expiries = []);
-  Object.defineProperty(limiter.wrapper, "activeCount", { get: () => running });
+  };
+  const onCancel = (): void => {
+    expiries = [];
+  };
+  const onMove = (): void => {
+    expiries = [];
+    running.clear();
+  };
+  const limiter: Limiter = new Limiter(environment, fn, signal, onCall, onCancel, onMove);
+  Object.defineProperty(limiter.wrapper, "activeCount", { get: () => running.size });
   return Object.assign(limiter.wrapper, { hasImmediateCapacity: isFree });
 }
 
