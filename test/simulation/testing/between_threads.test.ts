@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import timers from "node:timers/promises";
 import workerThreads from "node:worker_threads";
+import { RUNTIME } from "../../../src/actors/runtime/mod.ts";
 import { simulate } from "../../../src/testing.ts";
 import { inActor, inThread } from "./in_actor.ts";
 
@@ -97,6 +98,24 @@ describe("BroadcastChannel in a simulation", () => {
       new Bus("bus").close();
       assert.equal(closes, 1);
     }));
+
+  const skip = RUNTIME === "deno" && "the runtime's function accepts no channel";
+  it(
+    "passes a message to receiveMessageOnPort() instead of its listener",
+    { skip },
+    () =>
+      inActor(async (ctx) => {
+        const [sender, receiver] = [new BroadcastChannel("jobs"), new BroadcastChannel("jobs")];
+        const receive = () => workerThreads.receiveMessageOnPort(receiver as never);
+        const heard: unknown[] = [];
+        receiver.onmessage = ({ data }) => heard.push(data);
+        sender.postMessage(1);
+        sender.postMessage(2);
+        assert.deepEqual(receive(), { message: 1 });
+        await ctx.sleep(10);
+        assert.deepEqual([heard, receive()], [[2], undefined]);
+      }),
+  );
 
   it("exchanges messages with a channel of the test", async () => {
     await using world = await simulate({ seed: 1 });

@@ -325,14 +325,14 @@ wasi:
 
 worker_threads:
   simulated: >
-    BroadcastChannel locks
+    BroadcastChannel locks receiveMessageOnPort
   reported: >
     MessageChannel MessagePort Worker
   real: >
     postMessageToThread
   inert: >
     getEnvironmentData isMarkedAsUntransferable markAsUncloneable markAsUntransferable
-    moveMessagePortToContext receiveMessageOnPort resourceLimits setEnvironmentData
+    moveMessagePortToContext resourceLimits setEnvironmentData
 
 zlib:
   awaited: >

@@ -3,6 +3,7 @@
 
 import { AsyncResource } from "node:async_hooks";
 import workerThreads from "node:worker_threads";
+import { RUNTIME } from "../../../actors/runtime/core/platform.ts";
 import type { SimulatedEnvironment } from "../../ambient.ts";
 import { ENVIRONMENT, patchClass, type VirtualImplementation, wrapFunction } from "./patch.ts";
 import { scheduleImmediate } from "./time.ts";
@@ -21,6 +22,8 @@ const simulated = new Map<Channel, {
   readonly environment: SimulatedEnvironment;
   readonly context: AsyncResource;
   readonly exitListener: Disposable;
+  /** The messages that the channel has not dispatched yet. */
+  readonly inbox: { readonly message: unknown }[];
 }>();
 
 /** The channels that an actor has opened and not closed, even after its thread's exit. */
@@ -33,7 +36,8 @@ const open: VirtualImplementation = ({ environment, real }) => {
   openedByActors.add(channel);
   if (environment.hasExited()) return channel;
   const exitListener = environment.onExit(() => simulated.delete(channel));
-  simulated.set(channel, { environment, context: new AsyncResource("troupe"), exitListener });
+  const context = new AsyncResource("troupe");
+  simulated.set(channel, { environment, context, exitListener, inbox: [] });
   return channel;
 };
 
@@ -41,11 +45,15 @@ const open: VirtualImplementation = ({ environment, real }) => {
 function deliver(sender: Channel, message: unknown): void {
   // A module that worlds share can keep a channel, so the caller's world comes first.
   const world = (ENVIRONMENT.getStore() ?? simulated.get(sender)?.environment)?.world;
-  for (const [receiver, { environment, context }] of simulated) {
+  for (const [receiver, { environment, context, inbox }] of simulated) {
     if (receiver === sender || receiver.name !== sender.name) continue;
     if (world !== undefined && world !== environment.world) continue;
-    const event = new MessageEvent("message", { data: structuredClone(message) });
-    const dispatch = (): unknown => simulated.has(receiver) && receiver.dispatchEvent(event);
+    inbox.push({ message: structuredClone(message) });
+    const dispatch = (): void => {
+      const next = inbox.shift();
+      if (next === undefined || !simulated.has(receiver)) return;
+      receiver.dispatchEvent(new MessageEvent("message", { data: next.message }));
+    };
     context.runInAsyncScope(() => scheduleImmediate(environment, dispatch));
   }
 }
@@ -72,5 +80,14 @@ export function patchChannels(): void {
       openedByActors.delete(this);
       real.call(this);
     });
+  // Deno's function accepts no channel.
+  if (RUNTIME !== "deno") {
+    wrapFunction(
+      workerThreads,
+      "receiveMessageOnPort",
+      (real) => (port) =>
+        openedByActors.has(port) ? simulated.get(port)?.inbox.shift() : real(port),
+    );
+  }
   for (const target of [globalThis, workerThreads]) patchClass(target, "BroadcastChannel", open);
 }
