@@ -190,6 +190,25 @@ test("a new world runs the new text of an edited file", async () => {
   }
 });
 
+test("a running thread keeps its modules if a later world finds an edited file", async () => {
+  await using dir = await createProject({
+    "main.mjs": `${IMPORTS}
+      await using world = await simulate({ seed: 1 });
+      const ref = await world.spawn(fromModule(new URL("actor.mjs", import.meta.url)));
+      process.getBuiltinModule("node:fs").writeFileSync("price.mjs", "export default 10;");
+      await using next = await simulate({ seed: 1 });
+      console.log(await ref.ask.run());`,
+    "actor.mjs": createActor(
+      'import "./price.mjs"; import * as cart from "./cart.mjs";',
+      'Promise.all([import("./cart.mjs"), import("./price.mjs")])' +
+        ".then(([again, price]) => `${again === cart} ${price.default}`)",
+    ),
+    "cart.mjs": "export const items = [];",
+    "price.mjs": "export default 5;",
+  });
+  assert.equal((await runMain(dir, ON_DENO ? ["-W"] : [])).stdout, "true 5\n");
+});
+
 test("a thread can add a handler to require.extensions", async () => {
   await using dir = await createProject({
     "main.mjs": createMain(),

@@ -44,8 +44,9 @@ export function isEvaluatingModule(environment: SimulatedEnvironment): boolean {
 
 export class ModuleTable implements ThreadModules {
   readonly #pauseTime: PauseTime;
-  readonly #copies = new Map<EsFile, Copy>();
-  readonly #namespaces = new Map<ModuleFile, ModuleExports>();
+  /** By URL, because all files are read again after an edit, even while this thread runs. */
+  readonly #copies = new Map<string, Copy>();
+  readonly #namespaces = new Map<ModuleFile | string, ModuleExports>();
   /** The copies whose evaluation has begun, and whose cycle still has files to begin. */
   readonly #stack: Copy[] = [];
   readonly #commonJs = new CommonJsModules({
@@ -94,7 +95,7 @@ export class ModuleTable implements ThreadModules {
   }
 
   #getCopy(file: EsFile): Copy {
-    return this.#copies.getOrInsertComputed(file, (): Copy => ({}));
+    return this.#copies.getOrInsertComputed(file.text.url, (): Copy => ({}));
   }
 
   /** Runs `file` after its dependencies, once. Returns a promise only if any of them awaits. */
@@ -203,7 +204,8 @@ export class ModuleTable implements ThreadModules {
 
   #getNamespace(file: ModuleFile): ModuleExports {
     if (file.kind === "shared") return file.exports;
-    return this.#namespaces.getOrInsertComputed(file, () => {
+    const key = file.kind === "module" ? file.text.url : file;
+    return this.#namespaces.getOrInsertComputed(key, () => {
       const namespace = Object.create(null, { [Symbol.toStringTag]: { value: "Module" } });
       const described = this.#describeExports(file);
       for (const name of [...described.keys()].sort()) {
