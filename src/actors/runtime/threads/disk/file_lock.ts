@@ -7,7 +7,7 @@ import process from "node:process";
 import type { DatabaseSync } from "node:sqlite";
 import { DiskError } from "../../../mod.ts";
 import { errorMessage } from "../../../util/is_error.ts";
-import { diskError } from "./fs_adapters.ts";
+import { diskError, isDeniedByRuntime } from "./fs_adapters.ts";
 import { attempt } from "../../../util/attempt.ts";
 
 /** How often the file may be replaced during {@linkcode FileLock.take} before it counts as busy. */
@@ -145,13 +145,15 @@ function statFile(path: string): BigIntStats | undefined {
 }
 
 function explainFailure(cause: unknown, path: string): DiskError {
-  try {
-    // SQLite's errors do not say that a folder is missing or read-only.
-    accessSync(dirname(path), constants.W_OK);
-  } catch (error) {
-    return diskError(error, "lock", path);
-  }
+  if (isDeniedByRuntime(cause)) return diskError(cause, "lock", path);
   const message = errorMessage(cause);
   const code = Object.keys(SYSTEM_CODES).find((each) => SYSTEM_CODES[each]!.test(message));
+  try {
+    // SQLite's errors do not say that a folder is missing or read-only.
+    if (code === "EPERM") accessSync(dirname(path), constants.W_OK);
+  } catch (error) {
+    // On Deno, the check itself needs `--allow-sys=uid`.
+    if (!isDeniedByRuntime(error)) return diskError(error, "lock", path);
+  }
   return new DiskError(code ?? "ENOLCK", "lock", path, { cause });
 }

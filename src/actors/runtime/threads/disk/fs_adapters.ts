@@ -52,7 +52,8 @@ export function diskError(cause: unknown, operation: string, path: string): Disk
 }
 
 /** Returns whether `error` reports a missing permission of Deno or of `node --permission`. */
-function isDeniedByRuntime(error: Error): boolean {
+export function isDeniedByRuntime(error: unknown): boolean {
+  if (!isError(error)) return false;
   return error.name === "NotCapable" || "code" in error && error.code === "ERR_ACCESS_DENIED";
 }
 

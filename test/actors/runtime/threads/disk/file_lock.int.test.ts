@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { RUNTIME } from "../../../../../src/actors/runtime/mod.ts";
+import { FileLock } from "../../../../../src/actors/runtime/threads/disk/file_lock.ts";
+import { tempDir } from "../../../../support/temp_dir.ts";
+import { runProgram } from "../../run_program.ts";
+
+const NEEDS_DENO = { skip: RUNTIME !== "deno" && "only Deno has this permission" };
+
+test("a lock fails with its real cause without --allow-sys", NEEDS_DENO, async () => {
+  await using dir = await tempDir();
+  using _lock = FileLock.take(join(dir.path, "EBUSY"));
+  await dir.write("EINVAL", "This file is not a database.");
+  mkdirSync(join(dir.path, "EPERM"));
+  for (const code of ["EBUSY", "EINVAL", "EPERM"]) {
+    const { output } = await runProgram("takes_lock.ts", [join(dir.path, code)], ["--deny-sys"]);
+    assert.match(output, new RegExp(`^${code}: `));
+  }
+});
+
+test("a lock that Deno denies names the missing permission", NEEDS_DENO, async () => {
+  await using dir = await tempDir();
+  const path = join(dir.path, "lock");
+  const { output } = await runProgram("takes_lock.ts", [path], [`--deny-write=${path}`]);
+  assert.match(output, /^EACCES: .*Requires write access/);
+});
