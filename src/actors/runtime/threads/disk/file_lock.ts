@@ -1,7 +1,15 @@
 // The lock between threads and processes. The operating system holds it, and releases it when its
 // owner dies. Only SQLite offers such a lock on every runtime.
 
-import { accessSync, type BigIntStats, constants, rmSync, statSync } from "node:fs";
+import {
+  accessSync,
+  type BigIntStats,
+  constants,
+  linkSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
 import type { DatabaseSync } from "node:sqlite";
@@ -69,6 +77,8 @@ export class FileLock {
   static #open(path: string): FileLock {
     try {
       const before = statFile(path);
+      // If this step fails, such as without hard links, SQLite creates the file.
+      if (before === undefined) attempt(() => createIfFolderIsShared(path));
       const lock = new FileLock(openDatabase(path));
       const after = before && statFile(path);
       // A new file can reuse an inode.
@@ -138,6 +148,22 @@ export class FileLock {
 /** Opens or creates a database. Loads `node:sqlite` lazily, because few programs need it. */
 export function openDatabase(path: string): DatabaseSync {
   return new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path);
+}
+
+/**
+ * SQLite creates a file with the mode 0644 at most, so no other account could take the lock after a
+ * kill. This function leaves the mode to the umask.
+ */
+function createIfFolderIsShared(path: string): void {
+  if (process.platform === "win32" || (statSync(dirname(path)).mode & 0o022) === 0) return;
+  // Closing the file under its final name could release a lock that another thread has just taken.
+  const temporary = `${path}.${crypto.randomUUID()}.troupe-tmp`;
+  writeFileSync(temporary, "", { flag: "wx" });
+  try {
+    linkSync(temporary, path);
+  } finally {
+    rmSync(temporary);
+  }
 }
 
 function statFile(path: string): BigIntStats | undefined {

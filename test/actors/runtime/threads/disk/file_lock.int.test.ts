@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdirSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import process from "node:process";
 import { test } from "node:test";
 import { RUNTIME } from "../../../../../src/actors/runtime/mod.ts";
 import { FileLock } from "../../../../../src/actors/runtime/threads/disk/file_lock.ts";
@@ -25,4 +26,20 @@ test("a lock that Deno denies names the missing permission", NEEDS_DENO, async (
   const path = join(dir.path, "lock");
   const { output } = await runProgram("takes_lock.ts", [path], [`--deny-write=${path}`]);
   assert.match(output, /^EACCES: .*Requires write access/);
+});
+
+test("the umask decides the mode of a lock file in a shared folder", {
+  skip: process.platform === "win32" && "Windows has no modes",
+}, async () => {
+  await using dir = await tempDir();
+  chmodSync(dir.path, 0o777);
+  const path = join(dir.path, "lock");
+  for (const umask of [0o000, 0o002, 0o077]) {
+    using stack = new DisposableStack();
+    stack.adopt(process.umask(umask), (previous) => void process.umask(previous));
+    stack.use(FileLock.take(path));
+    assert.equal(statSync(path).mode & 0o777, 0o666 & ~umask);
+    assert.deepEqual(readdirSync(dir.path), ["lock"]);
+    assert.match((await runProgram("takes_lock.ts", [path])).output, /^EBUSY: /);
+  }
 });
