@@ -2,8 +2,8 @@
 
 import { accessSync, constants, existsSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, sep } from "node:path";
-import process from "node:process";
 import type { Clock } from "../../../actors/mod.ts";
+import { loadSqlite } from "../../../actors/runtime/threads/disk/file_lock.ts";
 import { errorMessage } from "../../../actors/util/is_error.ts";
 import { attempt } from "../../../actors/util/attempt.ts";
 
@@ -37,7 +37,7 @@ export type SqliteDriver = new (path: string) => SqliteConnection;
 
 /** Loads `node:sqlite` lazily, because few programs need it. */
 export function loadDriver(): SqliteDriver {
-  return process.getBuiltinModule("node:sqlite").DatabaseSync;
+  return loadSqlite();
 }
 
 export function connect(path: string): SqliteConnection {

@@ -75,11 +75,12 @@ export class FileLock {
 
   /** Sets `#file` only if it is certain. SQLite does not say which file it has opened. */
   static #open(path: string): FileLock {
+    const Database = loadSqlite();
     try {
       const before = statFile(path);
       // If this step fails, such as without hard links, SQLite creates the file.
       if (before === undefined) attempt(() => createIfFolderIsShared(path));
-      const lock = new FileLock(openDatabase(path));
+      const lock = new FileLock(new Database(path));
       const after = before && statFile(path);
       // A new file can reuse an inode.
       if (after && after.ino === before.ino && after.birthtimeNs === before.birthtimeNs) {
@@ -145,9 +146,19 @@ export class FileLock {
   }
 }
 
-/** Opens or creates a database. Loads `node:sqlite` lazily, because few programs need it. */
+/** Loads `node:sqlite` lazily, because few programs need it. Throws if the module is missing. */
+export function loadSqlite(): typeof DatabaseSync {
+  const sqlite = process.getBuiltinModule("node:sqlite");
+  if (sqlite !== undefined) return sqlite.DatabaseSync;
+  throw new Error(
+    "The module node:sqlite is not available, but troupe needs it for file locks and durable " +
+      "keys. Remove the flag --no-experimental-sqlite, or use a runtime that includes the module.",
+  );
+}
+
+/** Opens or creates a database. */
 export function openDatabase(path: string): DatabaseSync {
-  return new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path);
+  return new (loadSqlite())(path);
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type LockedFiles, STORES_LOCK_FILE } from "../../../disk.ts";
+import { DiskError, type LockedFiles, STORES_LOCK_FILE } from "../../../disk.ts";
 import { OPEN_FLAGS } from "./disk_file.ts";
 import { FileLock } from "./file_lock.ts";
 import { diskError, hasSystemCode, realPathSync, removeSync } from "./fs_adapters.ts";
@@ -51,8 +51,8 @@ class StoreFolder {
     let lock: FileLock | undefined;
     try {
       lock = this.#acquire();
-    } catch (cause) {
-      const error = diskError(cause, "lock", this.#path);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
       if (error.code === "EBUSY") {
         error.message += ". Another process holds the lock, or the file system has no locks.";
       }
@@ -89,7 +89,8 @@ class StoreFolder {
     if (!lock?.retake(timeoutMs)) {
       this.#close();
       if (openLocks.size === MAX_OPEN_LOCKS) openLocks.keys().next().value!.#close();
-      lock = FileLock.take(join(realPathSync(this.#path), STORES_LOCK_FILE), timeoutMs);
+      const folder = withDiskErrorsSync("lock", this.#path, () => realPathSync(this.#path));
+      lock = FileLock.take(join(folder, STORES_LOCK_FILE), timeoutMs);
       openLocks.set(this, lock);
     }
     this.#blockMs = BLOCK_MS;

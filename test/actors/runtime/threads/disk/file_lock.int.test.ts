@@ -5,6 +5,7 @@ import process from "node:process";
 import { test } from "node:test";
 import { RUNTIME } from "../../../../../src/actors/runtime/mod.ts";
 import { FileLock } from "../../../../../src/actors/runtime/threads/disk/file_lock.ts";
+import { loadDriver } from "../../../../../src/keys/storage/sqlite/driver.ts";
 import { tempDir } from "../../../../support/temp_dir.ts";
 import { runProgram } from "../../run_program.ts";
 
@@ -42,4 +43,24 @@ test("the umask decides the mode of a lock file in a shared folder", {
     assert.deepEqual(readdirSync(dir.path), ["lock"]);
     assert.match((await runProgram("takes_lock.ts", [path])).output, /^EBUSY: /);
   }
+});
+
+test("a lock and a store name node:sqlite if it is disabled", {
+  skip: RUNTIME !== "node" && "only Node.js has this flag",
+}, async () => {
+  await using dir = await tempDir();
+  for (const program of ["takes_lock.ts", "saves_store.ts"]) {
+    const path = join(dir.path, "file");
+    const { output } = await runProgram(program, [path], ["--no-experimental-sqlite"]);
+    assert.match(output, /node:sqlite is not available/);
+    assert.doesNotMatch(output, /has no locks|I\/O error/);
+  }
+});
+
+test("the driver of durable keys names node:sqlite if it is missing", {
+  skip: RUNTIME !== "node" && "only Node.js can mock getBuiltinModule()",
+}, (t) => {
+  const { mock } = t.mock.method(process, "getBuiltinModule", () => undefined);
+  t.after(() => mock.restore());
+  assert.throws(loadDriver, /node:sqlite is not available/);
 });
