@@ -228,6 +228,20 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
     assert.deepEqual(await app.settle(), ["first", "second"]);
   });
 
+  test("a query function may reject rows, like none() of pg-promise", async () => {
+    await using service = await open();
+    await using app = await start(service);
+    const client = await begin(service);
+    async function query(text: string, values: string[]): Promise<null> {
+      const { rows } = await client.query(text, values);
+      assert.deepEqual(rows, []);
+      return null;
+    }
+    await app.send({ query }, "stored");
+    await client.query("COMMIT");
+    assert.deepEqual(await app.settle(), ["stored"]);
+  });
+
   test("an unawaited send through a query function ends with its transaction", async () => {
     await using service = await open();
     await using app = await start(service);
