@@ -35,7 +35,8 @@ export function warnIfHeapIsOverridden(worker: Worker, { oldMb, youngMb = 0 }: H
     if (limitMb === undefined) return;
     // A limit includes the young generation, which another flag can raise without harm.
     const maxYoungMb = Math.max(MAX_YOUNG_MB, 2 * youngMb);
-    const isAsRequested = limitMb >= oldMb && limitMb <= oldMb + maxYoungMb;
+    const extraMb = limitMb - oldMb;
+    const isAsRequested = extraMb >= 0 && (extraMb <= maxYoungMb || isYoungSize(extraMb));
     const isProcessWide = Math.abs(limitMb - heapState().limit / MIB) <= maxYoungMb;
     if (isAsRequested || !isProcessWide) return;
     const name = NODE_FLAGS.map(([flag]) => HEAP_FLAG.exec(flag)?.[0]).findLast(Boolean);
@@ -45,4 +46,9 @@ export function warnIfHeapIsOverridden(worker: Worker, { oldMb, youngMb = 0 }: H
       } sets the heap limit of every thread. Remove the flag from the command line and the environment.`,
     );
   });
+}
+
+/** V8's young generation has three spaces of equal size, which is a power of two. */
+function isYoungSize(sizeMb: number): boolean {
+  return Number.isInteger(Math.log2(sizeMb / 3));
 }

@@ -134,3 +134,11 @@ for (
     assert.equal(found.length, warnings, output);
   });
 }
+
+test("heap causes no warning if it equals the default limit", NEEDS_HEAP_LIMITS, async () => {
+  const flag = "--max-semi-space-size=128";
+  const flags = [RUNTIME === "deno" ? `--v8-flags=${flag}` : flag];
+  const { code, output } = await runProgram("keeps_default_heap.ts", [String(3 * 128)], flags);
+  assert.equal(code, 0, output);
+  assert.doesNotMatch(output, /heap\.oldMb is ignored/);
+});
