@@ -5,7 +5,13 @@ import { join } from "node:path";
 import { DiskError, type LockedFiles, STORES_LOCK_FILE } from "../../../disk.ts";
 import { OPEN_FLAGS } from "./disk_file.ts";
 import { FileLock } from "./file_lock.ts";
-import { diskError, hasSystemCode, realPathSync, removeSync } from "./fs_adapters.ts";
+import {
+  diskError,
+  hasSystemCode,
+  isDeniedByRuntime,
+  realPathSync,
+  removeSync,
+} from "./fs_adapters.ts";
 import { renameKeepingMode, retryWhileInUse } from "./rename.ts";
 import { attempt } from "../../../util/attempt.ts";
 
@@ -57,7 +63,8 @@ class StoreFolder {
         error.message += ". Another process holds the lock, or the file system has no locks.";
       }
       // Another user's lock file, as in /tmp, must not keep this user from writing.
-      if (error.code !== "EPERM") throw error;
+      // Nor must Deno's permission for only a symlink, because its SQLite opens only real paths.
+      if (error.code !== "EPERM" && !isDeniedByRuntime(error.cause)) throw error;
     }
     try {
       work(FILES);

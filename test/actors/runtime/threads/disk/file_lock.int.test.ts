@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { chmodSync, mkdirSync, readdirSync, statSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
@@ -63,4 +63,15 @@ test("the driver of durable keys names node:sqlite if it is missing", {
   const { mock } = t.mock.method(process, "getBuiltinModule", () => undefined);
   t.after(() => mock.restore());
   assert.throws(loadDriver, /node:sqlite is not available/);
+});
+
+test("a store is saved if Deno permits only a symlink to its folder", NEEDS_DENO, async () => {
+  await using dir = await tempDir();
+  const real = join(dir.path, "real");
+  mkdirSync(real);
+  symlinkSync(real, join(dir.path, "link"), "junction");
+  const path = join(dir.path, "link", "notes.json");
+  const { code, output } = await runProgram("saves_store.ts", [path], [`--deny-write=${real}`]);
+  assert.equal(code, 0, output);
+  assert.deepEqual(readdirSync(real), ["notes.json"]);
 });
