@@ -195,15 +195,16 @@ test("a running thread keeps its modules if a later world finds an edited file",
     "main.mjs": `${IMPORTS}
       await using world = await simulate({ seed: 1 });
       const ref = await world.spawn(fromModule(new URL("actor.mjs", import.meta.url)));
-      process.getBuiltinModule("node:fs").writeFileSync("price.mjs", "export default 10;");
+      process.getBuiltinModule("node:fs").writeFileSync("price.mjs", "const price = 10; export { price as default };");
       await using next = await simulate({ seed: 1 });
       console.log(await ref.ask.run());`,
     "actor.mjs": createActor(
       'import "./price.mjs"; import * as cart from "./cart.mjs";',
-      'Promise.all([import("./cart.mjs"), import("./price.mjs")])' +
+      'Promise.all([import("./cart.mjs"), import("./late.mjs")])' +
         ".then(([again, price]) => `${again === cart} ${price.default}`)",
     ),
     "cart.mjs": "export const items = [];",
+    "late.mjs": 'export { default } from "./price.mjs";',
     "price.mjs": "export default 5;",
   });
   assert.equal((await runMain(dir, ON_DENO ? ["-W"] : [])).stdout, "true 5\n");

@@ -16,6 +16,8 @@ import { onBehalfOfThread } from "./test_hooks.ts";
 
 /** One thread's copy of an ES module. */
 interface Copy {
+  /** The text that the thread runs, which may have been edited since. */
+  readonly file: EsFile;
   /** Exists once the variables are declared, which a cycle may need before the evaluation. */
   run?: () => unknown;
   getters?: Getters;
@@ -46,7 +48,7 @@ export class ModuleTable implements ThreadModules {
   readonly #pauseTime: PauseTime;
   /** By URL, because all files are read again after an edit, even while this thread runs. */
   readonly #copies = new Map<string, Copy>();
-  readonly #namespaces = new Map<ModuleFile | string, ModuleExports>();
+  readonly #namespaces = new Map<ModuleFile, ModuleExports>();
   /** The copies whose evaluation has begun, and whose cycle still has files to begin. */
   readonly #stack: Copy[] = [];
   readonly #commonJs = new CommonJsModules({
@@ -95,7 +97,7 @@ export class ModuleTable implements ThreadModules {
   }
 
   #getCopy(file: EsFile): Copy {
-    return this.#copies.getOrInsertComputed(file.text.url, (): Copy => ({}));
+    return this.#copies.getOrInsertComputed(file.text.url, (): Copy => ({ file }));
   }
 
   /** Runs `file` after its dependencies, once. Returns a promise only if any of them awaits. */
@@ -185,6 +187,14 @@ export class ModuleTable implements ThreadModules {
   #read(binding: Binding): unknown {
     if (binding.kind === "namespace") return this.#getNamespace(binding.file);
     if (binding.kind === "property") return this.#readProperty(binding.file, binding.name);
+    const { file } = this.#getCopy(binding.file);
+    if (file !== binding.file) {
+      // An edit may have renamed the variable.
+      const [name] = binding.file.syntax.exports.entries().find(([, own]) =>
+        own === binding.local
+      )!;
+      return this.#readProperty(file, name);
+    }
     const value = this.#declare(binding.file, true).getters![binding.local]!();
     const isUnnamed = binding.local === DEFAULT && typeof value === "function" &&
       value.name === DEFAULT;
@@ -204,10 +214,10 @@ export class ModuleTable implements ThreadModules {
 
   #getNamespace(file: ModuleFile): ModuleExports {
     if (file.kind === "shared") return file.exports;
-    const key = file.kind === "module" ? file.text.url : file;
-    return this.#namespaces.getOrInsertComputed(key, () => {
+    const own = file.kind === "module" ? this.#getCopy(file).file : file;
+    return this.#namespaces.getOrInsertComputed(own, () => {
       const namespace = Object.create(null, { [Symbol.toStringTag]: { value: "Module" } });
-      const described = this.#describeExports(file);
+      const described = this.#describeExports(own);
       for (const name of [...described.keys()].sort()) {
         Object.defineProperty(namespace, name, { ...described.get(name), enumerable: true });
       }
