@@ -93,6 +93,7 @@ for (const [way, copyOf] of Object.entries(COPIES)) {
         const copy = copyOf(new type("too late", "TimeoutError"));
         assert.equal(copy.constructor, type);
         assert.deepEqual([copy.name, copy.message, copy.code], ["TimeoutError", "too late", 23]);
+        assert.deepEqual(Object.keys(copyOf(copy)), Object.keys(copy));
       }
     });
 
