@@ -313,6 +313,18 @@ describe("a burst of bad tells does not make a nested supervisor give up", () =>
     assert.deepEqual(t.saved, [7, 8]);
   });
 
+  it("if the children of a sibling would not return after the backoff", async () => {
+    await using t = await start(0, (saver) => {
+      const pool = dynamicSupervisor({}, { start: saver });
+      const nested = supervisor({}, [named("saver", saver), named("pool", pool)]);
+      return supervisor({ backoff: BACKOFF }, [named("nested", nested)]);
+    });
+    const added = await t.world.registry.via("pool").ask.startChild();
+    await t.save(BURST);
+    await added.ask.save(8);
+    assert.deepEqual(t.saved, [7, 8]);
+  });
+
   it("if the child would not return after the backoff", async () => {
     await using t = await start(0, (start) => {
       const nested = dynamicSupervisor({}, { start });
