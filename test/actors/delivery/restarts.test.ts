@@ -32,7 +32,7 @@ async function start(options, flags = {}) {
 for (const placement of ["local", "thread"]) {
   describe(`with the placement ${placement}`, () => {
     for (const bad of ["throw", "stop", "hang"]) {
-      it(`a burst of tells that ${bad} counts as one restart, but its backoff grows`, async () => {
+      it(`a burst of tells that ${bad} counts as one restart, and only crashes back off`, async () => {
         const backoff = { min: 100, max: 30_000, randomFactor: 0 };
         await using t = await start(
           { placement, backoff, handlerTimeout: 20 },
@@ -44,7 +44,8 @@ for (const placement of ["local", "thread"]) {
         assert.deepEqual(t.handled, ["first", "good"]);
         const restarts = t.list("supervisor.restart");
         assert.deepEqual(restarts.map(({ attempt }) => attempt), [1, 1, 1, 1, 1, 1]);
-        assert.deepEqual(restarts.map(({ delay }) => delay), [100, 200, 400, 800, 1_600, 3_200]);
+        const delays = bad === "stop" ? Array(6).fill(100) : [100, 200, 400, 800, 1_600, 3_200];
+        assert.deepEqual(restarts.map(({ delay }) => delay), delays);
       });
     }
 
