@@ -212,7 +212,7 @@ for (const placement of ["local", "thread"]) {
 describe("a child that survives many calls between its exits", () => {
   const backoff = { min: 10, max: 1_000, randomFactor: 0 };
 
-  it("keeps the delays that hold it below the intensity", async () => {
+  costly.test("keeps the delays that hold it below the intensity", async () => {
     let handled = 0;
     const worker = actor(() => ({
       work(number) {

@@ -68,14 +68,14 @@ describe("everySeed() with random faults", () => {
       assert.match(mock.calls[0]!.arguments[0], /^6 seeds passed[^]*left out, because onGiveUp/);
     });
 
-    it("still makes a supervisor below the root give up", async () => {
+    costly.test("still makes a supervisor below the root give up", async () => {
       const start = supervised(echo, { intensity: 1 });
       const root = supervisor({}, [child({ id: "services", start })]);
       const sometimes = ["supervisor.gave_up"];
       await everySeed(6, callOften, { ...options, root, sometimes, onDone() {} });
     });
 
-    it("names both options if the root gives up in most seeds", async () => {
+    costly.test("names both options if the root gives up in most seeds", async () => {
       const root = supervised(echo, { intensity: 0 });
       await assert.rejects(everySeed(10, callOften, { ...options, root }), /intensity.*onGiveUp/);
     });
